@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 )
@@ -65,15 +66,18 @@ func TestACallWithADeadlineWaitsForTheAgent(t *testing.T) {
 	is(t, lock.Check(), ErrDisconnected)
 }
 
-func TestAnOldAgentGetsOnlyWhatItKnows(t *testing.T) {
+func TestAnOlderAgentIsRefused(t *testing.T) {
 	s := newScript(t, Config{})
-	go s.client.WithLock(s.hold(EX).Context(), "b", nil, nil)
-	equal(t, s.expect("request")["holds"], nil)
-	_, err := s.client.Holders(background, "a", nil)
+	failed := make(chan error)
+	go func() {
+		_, err := s.client.Lock(background, "a", nil)
+		failed <- err
+	}()
+	s.accept()
+	s.say(`"kind":"hello","version":1,"revision":2`)
+	err := <-failed
 	is(t, err, ErrRefused)
-	_, err = s.client.Election("a", nil).Campaign(background, "")
-	is(t, err, ErrRefused)
-	s.sync()
+	equal(t, strings.Contains(err.Error(), "the agent runs Holdfast 0.3.0"), true)
 }
 
 func TestARequestPollsWhileTheAgentIsFull(t *testing.T) {
@@ -109,13 +113,11 @@ func TestThePortableWire(t *testing.T) {
 func TestLockAndConvertAreNestedOnlyInWork(t *testing.T) {
 	s := newScript(t, Config{})
 	outer, first, second := s.hold(EX), s.hold(PR), s.hold(PR)
-	s.say(`"kind":"hello","version":1,"revision":2`)
-	s.sync()
 	sends := func(ctx context.Context, other *Lock, holds any) {
 		ask(ctx, s.client, "b", nil)
 		request := s.expect("request")
 		equal(t, request["holds"], holds)
-		equal(t, request["inferred"], nil) // This agent would refuse it.
+		equal(t, request["inferred"] == true, holds != nil)
 		go other.Convert(ctx, EX, nil)
 		equal(t, s.expect("convert")["holds"], holds)
 	}

@@ -37,7 +37,7 @@ class Peer:
         self.socket.settimeout(PATIENCE)
         self.lines = self.socket.makefile("rb")
         self.hello = self.read("hello")
-        self.write(kind="hello", version=1, **more)
+        self.write(kind="hello", version=1, **{"revision": 3, **more})
 
     def read(self, kind):
         """The next line that is no ping. With `None`, the end of the connection."""
@@ -137,7 +137,7 @@ def test_no_body_starts_after_another_has_used_up_the_lease(accept, monkeypatch,
 
     async def main():
         tasks = [asyncio.ensure_future(call(str(at), body)) for at in range(12)]
-        peer = await asyncio.to_thread(accept, revision=2)
+        peer = await asyncio.to_thread(accept)
         calls = [await asyncio.to_thread(peer.read, kind) for _ in tasks]
         peer.write(kind="pong", sent=peer.sent, trustMs=LONG)
         for one in calls:
@@ -400,15 +400,9 @@ def test_each_token_of_the_environment_reaches_a_shared_agent(accept, monkeypatc
             pass
 
 
-def test_an_agent_of_0_2_0_gets_nothing_that_it_would_refuse(accept):
-    def nest():
-        with lock("a"), lock("b"):
-            pass
-
-    nested, peer = in_thread(nest), accept()
-    peer.grant()
-    assert "holds" not in peer.read("request")
-    with pytest.raises(LockError, match="needs an agent newer"), semaphore("a", 2):
-        pass
-    peer.write(kind="closed", reason="revoked")
-    nested.exception(PATIENCE)
+@pytest.mark.parametrize(("revision", "release"), [(1, "0.2.0"), (2, "0.3.0")])
+def test_an_older_agent_is_refused(accept, revision, release):
+    call = in_thread(lambda: lock("a").__enter__())
+    accept(revision=revision)
+    with pytest.raises(LockError, match=f"the agent runs Holdfast {release}.*to 0.4.0 first"):
+        call.result(PATIENCE)

@@ -62,8 +62,8 @@ describe('the session looks for another node', () => {
     expect(session.take()).toEqual(['tell closed', 'ended'])
   })
 
-  test('not at a node of version 1', () => {
-    const session = holding({ version: 1 })
+  test('not at a node that has not attached the session', () => {
+    const session = holding({ canMove: false })
     session.event(1, LEAVING)
     session.call({ kind: 'save' })
     session.cut(1)

@@ -12,18 +12,18 @@ export class LastingBench {
   #numbers = 0
   #terms
 
-  constructor({ version = 2, saves = false, hasOthers = false, ...terms } = {}) {
+  constructor({ canMove = true, saves = false, hasOthers = false, ...terms } = {}) {
     this.#terms = { outliveMs: 10_000, mayBreak: true, ...terms }
     this.facts = { saves, hasOthers }
     const first = { connection: 1, ...this.#terms }
     this.machine = createLastingSession({
       secret: 'secret_of_this_test',
-      limits: CLIENT_LIMITS,
+      limits: { ...CLIENT_LIMITS, sessionTimeoutMs: 0 },
       first,
     })
     this.call({ kind: 'introduce', name: 'test' })
     this.#open(1)
-    if (version === 2) this.event(1, { kind: 'attached', id: 'id', ...this.facts })
+    if (canMove) this.event(1, { kind: 'attached', id: 'id', ...this.facts })
     this.ping()
     this.pong(1)
     this.take()

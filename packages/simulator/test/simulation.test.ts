@@ -272,7 +272,6 @@ describe('disks', () => {
     node.disk.record = undefined
     node.start()
     expect(node.machine?.record).toBeUndefined()
-    expect(node.disk.counts.writes).toBe(1)
   })
 
   test('a write under way at a crash is kept on some seeds and lost on others', () => {

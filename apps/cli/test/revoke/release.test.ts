@@ -89,5 +89,3 @@ test('the NL lock above a web lock does not count as another lock', async () => 
   const own = held(1, 'payroll', { resource: { space: 'default', path: ['all'], name: 'payroll' } })
   expect((await releaseBeside([root], 600_000, own)).code).toBe(0)
 })
-
-const payroll = held(1, 'payroll', { program: { name: 'cruncher', pid: 1 } })

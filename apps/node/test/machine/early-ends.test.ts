@@ -100,8 +100,6 @@ test('saved state that this release cannot read outlives a start that ends early
   expect(cluster.records.get('n1')).toMatchObject({ saved: { format: 99 } })
 })
 
-const adopt = { kind: 'adopt', lock: 1, mode: 'EX', useValue: false, notify: false }
-
 test('a ticket that has expired does not come back', () => {
   const { cluster } = saved(15_000)
   restart(cluster)

@@ -89,7 +89,7 @@ test('says no with one request, and counts the slots of all holders', async () =
 })
 
 test('finds the one slot that others leave', async () => {
-  const { node, of, space, untilLocks } = await programs(2)
+  const { of, space, untilLocks } = await programs(2)
   const held = await Promise.all(times(40, (at) => space(0).acquire(`x/${at + 1}`)))
   expect(await of(1, 40).tryAcquire()).toBeUndefined()
   const calls = times(6, (at) => of(at, 40).request(({ name }) => name))
@@ -145,7 +145,7 @@ test('ends the waits by timeout and signal, and leaves no request', async () => 
 })
 
 test('gives free slots to all who do not wait', async () => {
-  const { node, of } = await programs(2)
+  const { of } = await programs(2)
   const calls = times(6, (at) =>
     at < 3 ? of(at, 6).tryAcquire() : of(at, 6).acquire({ timeoutMs: 0 }),
   )
@@ -153,7 +153,7 @@ test('gives free slots to all who do not wait', async () => {
 })
 
 test('a caller that only tries asks for no slot too many, until its time is up', async () => {
-  const { node, space } = await programs(2)
+  const { space } = await programs(2)
   await Promise.all(times(40, (at) => space(0).acquire(`x/${at + 1}`)))
   const own = space(1)
   const tryAcquire = own.tryAcquire.bind(own)

@@ -13,7 +13,8 @@ export class Fault extends PlainError {
 
   /** True for a `Fault` of this instance of the package. */
   static is(value: unknown): value is Fault {
-    return value instanceof Fault
+    // `instanceof` would call this method again.
+    return Object.prototype.isPrototypeOf.call(Fault.prototype, Object(value))
   }
 }
 

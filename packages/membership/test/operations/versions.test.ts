@@ -171,7 +171,7 @@ describe('a message of another release', () => {
 })
 
 it('the record of another release is read, and its views stay whole', () => {
-  const world = running()
+  const world = running({ oldest: 2, newest: 3 })
   const record = world.host('a').sim.disk.record as DurableRecord
   const random = createRandom('later')
   const machine = createMembership({

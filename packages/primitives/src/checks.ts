@@ -290,7 +290,7 @@ export function secret<Value>(check: Check<Value>): Check<Value> {
 }
 
 /** The checks of all fields of a shape, the optional ones included. */
-export function fieldsOf([required, optional]: AnyShape): FieldChecks {
+function fieldsOf([required, optional]: AnyShape): FieldChecks {
   return { ...required, ...mapFields(optional, isAbsentOr) }
 }
 

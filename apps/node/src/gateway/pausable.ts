@@ -8,7 +8,7 @@ import {
 import { queueMicrotask } from '@holdfast/transport/timers'
 
 /** How many bytes of frames the node buffers for one paused client. */
-export const BUFFERED_BYTES_MAX: number = 32 * 1_024 * 1_024
+const BUFFERED_BYTES_MAX: number = 32 * 1_024 * 1_024
 /** The memory that a buffered frame needs besides its bytes. */
 const FRAME_OVERHEAD_BYTES = 128
 /** The assumed `queuedBytes` of a channel that reports `full`; its adapter gives no byte count. */

@@ -110,7 +110,7 @@ export function firstCall(
 }
 
 /** The granted lock above the new one. `undefined` when the options name none. */
-export function parentOf(
+function parentOf(
   { manager, space }: LockspaceContext,
   lock: Lock | LockHandle | undefined,
 ): LockRecord | undefined {
@@ -153,7 +153,7 @@ const DRAINING = {
     'this program has called `close`, and takes no new work. If running work needs this call, wrap it in `asRunningWork`',
 } as const
 
-export class Acquisition extends WaitingCall<Lock> {
+class Acquisition extends WaitingCall<Lock> {
   readonly #context: LockspaceContext
   readonly #kind: FirstCall['kind']
   readonly #name: string

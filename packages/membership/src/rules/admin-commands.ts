@@ -52,7 +52,7 @@ const NOBODY = 'none'
  * afterwards, and the leader that activates the new view waits for all earlier leases (the "full wait"). So
  * the two halves of an even partition never act at the same time.
  */
-export const changeTieBreaker: CommandParser = ([node, ...rest]) => {
+const changeTieBreaker: CommandParser = ([node, ...rest]) => {
   if (node === undefined || rest.length > 0) return undefined
   if (node === NOBODY) {
     return {
@@ -77,7 +77,7 @@ export const changeTieBreaker: CommandParser = ([node, ...rest]) => {
   }
 }
 
-export function withoutTieBreaker({ tieBreaker: _, ...view }: View): View {
+function withoutTieBreaker({ tieBreaker: _, ...view }: View): View {
   return view
 }
 
@@ -124,7 +124,7 @@ function risksOf(timing: MembershipTiming, current: MembershipTiming): readonly 
  * Changes the maximum number of voters. `electorate.ts` then chooses the next view's voters as it does when
  * nodes come and go, so this command needs no safety argument of its own.
  */
-export const changeVotersMax: CommandParser = ([count = '', ...rest]) => {
+const changeVotersMax: CommandParser = ([count = '', ...rest]) => {
   if (!/^\d{1,9}$/.test(count) || rest.length > 0) return undefined
   const votersMax = Number(count)
   const isAllowed = votersMax >= 1 && votersMax <= VOTERS_MAX
@@ -142,7 +142,7 @@ export const changeVotersMax: CommandParser = ([count = '', ...rest]) => {
  * Keeps new work from a member before a planned restart, until `resume`. The member keeps its vote. The
  * command applies to one incarnation only, since its purpose is the restart.
  */
-export const drainNode: CommandParser = ([node, ...rest]) => {
+const drainNode: CommandParser = ([node, ...rest]) => {
   if (node === undefined || rest.length > 0) return undefined
   return {
     isDone: (view) => memberOf(view, node)?.drained === true,
@@ -151,7 +151,7 @@ export const drainNode: CommandParser = ([node, ...rest]) => {
   }
 }
 
-export const resumeNode: CommandParser = ([node, ...rest]) => {
+const resumeNode: CommandParser = ([node, ...rest]) => {
   if (node === undefined || rest.length > 0) return undefined
   return {
     isDone: (view) => {

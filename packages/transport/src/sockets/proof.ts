@@ -107,7 +107,7 @@ function proofOf(token: string, said: readonly string[]): string {
  * True when the texts are equal. It compares digests, so that neither time nor length shows how much of a guess
  * was right.
  */
-export function isSame(one: string, other: string): boolean {
+function isSame(one: string, other: string): boolean {
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
   return timingSafeEqual(digest(one), digest(other))
 }

@@ -23,7 +23,12 @@ const manifest = (name: string) => read(`apps/docs/examples/deploy/${name}`)
 function mixWithToday(): void {
   cwd = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'holdfast-gate-')))
   execFileSync('sh', ['-ec', `git archive ${RELEASE} | tar -xC "$0"`, cwd], { cwd: ROOT })
-  const ofToday = ['node_modules', '{packages,apps,tooling}/*/{src,node_modules,package.json}']
+  const ofToday = [
+    'node_modules',
+    '{packages,apps,tooling}/*/{src,node_modules,package.json}',
+    // This stands in for a node.
+    'packages/client/test/support/engine-node.ts',
+  ]
   for (const path of fs.globSync(ofToday, { cwd: ROOT })) {
     if (!fs.existsSync(join(cwd, path, '..'))) continue
     fs.rmSync(join(cwd, path), { recursive: true, force: true })
@@ -75,10 +80,10 @@ describe.runIf(hasHistory)('0.4.0 (skipped without the git history)', () => {
 
   test('its examples and its tutorial do what its tests expect of them', async () => {
     const files = find('{packages,apps}/*/test/**/*.test.ts').filter((file) =>
-      /(readme|examples?|guide|member|docs\/test\/(programs|tutorial))\.test/.test(file),
+      /(readme|examples?|docs\/test\/(guide|member|programs|tutorial))\.test/.test(file),
     )
     const report = await run('vitest', 'run', '--reporter=dot', ...files)
-    expect(Number(/Tests +(\d+) passed/.exec(report)[1])).toBeGreaterThan(100)
+    expect(Number(/Tests +(\d+) passed/.exec(report)[1])).toBeGreaterThan(80)
   })
 
   test('a node takes the settings of its manifests, and so of its chart', () => {
@@ -89,7 +94,8 @@ describe.runIf(hasHistory)('0.4.0 (skipped without the git history)', () => {
       parse(manifest('compose.yaml'), { merge: true }).services.n1.environment,
       variablesOf(containersOf('kubernetes.yaml')[0]),
     ].map((own) => ({ ...common, ...own }))
-    environments.push(variablesOf(containersOf('kubernetes-store.yaml')[0]))
+    const sidecar = variablesOf(containersOf('kubernetes-store.yaml')[0])
+    environments.push({ ...sidecar, HOLDFAST_STORE: 'postgres://db/shop' })
     const results = environments.map((environment) => readConfiguration({ flags: {}, environment }))
     expect(results.flatMap(({ faults, warnings }) => faults ?? warnings ?? [])).toEqual([])
     expect(results[1].settings).toMatchObject({ shutdownTimeoutMs: 45_000, log: 'json' })

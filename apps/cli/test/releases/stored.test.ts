@@ -78,13 +78,15 @@ async function forEach(kind: string, check): Promise<void> {
   await Promise.all(names.map(checkOne))
 }
 
-/** On another server, the data would count as a restored backup, whose tickets are void. */
-async function adoptTimeline(url: string): Promise<void> {
+/** At another address or on another server, the data would count as a restored backup, whose tickets are void. */
+async function moveHere(url: string): Promise<void> {
   const [store, { signal }] = [await storeAt(url), new AbortController()]
   await store.check('holdfast', signal)
   const { stamp, text } = await store.read('holdfast', signal)
   const { id = '' } = (await store.timeline?.(signal)) ?? {}
-  const adopted = text.replace(/(?<="timeline":")\w+/, hash('sha256', id).slice(0, 16))
+  const adopted = text
+    .replace(/(?<="timeline":")\w+/, hash('sha256', id).slice(0, 16))
+    .replace(/(?<="place":)"[^"]*"/, JSON.stringify(store.place?.() ?? store.description))
   if (adopted !== text) await store.swap('holdfast', stamp, { stamp, text: adopted }, signal)
   await store.close()
 }
@@ -117,7 +119,7 @@ for (const { kind, programs, start: startStore } of STORES) {
     await forEach(kind, async (folder: string, release: string, end: string) => {
       const { url, load } = await newPlace(`${release}-${end}`)
       await load(join(folder, 'data'))
-      await adoptTimeline(url)
+      await moveHere(url)
       const left = readJson(folder, 'left')
       const { address } = await startNode(REPOSITORY, flagsOf(url), left.at)
       await using cluster = await connect(address, { token })

@@ -67,7 +67,8 @@ test.concurrent.for(globSync('*/one-*', { cwd: fixtures }))('%s', async (name, {
     await using cluster = await connect(node.address, { token })
     const space = cluster.lockspace('old')
     // No other folder has locks: the first 0.1.0 saved none, and a crash saves none.
-    if (name === '57f3d7ca/one-stopped') await (await space.acquireOrphan('orphan')).unlock()
+    if (name.endsWith('one-stopped') && !name.startsWith('320cae5'))
+      await (await space.acquireOrphan('orphan')).unlock()
     expect((await space.acquire('orphan')).token).toBeGreaterThan(lastTokenOf(written))
   }
   expect(await identityOf(join(folder, 'n1'))).toEqual(await identityOf(join(written, 'n1')))

@@ -25,7 +25,7 @@ function start(command: readonly string[], variables = {}) {
 const holdfast = (checkout: string, args: readonly string[], variables = {}) =>
   start([process.execPath, SOURCE, join(checkout, 'apps/cli/src/main.ts'), ...args], variables)
 
-/** Returns a function that starts the node with that number. A daemon with `--timing` has no session timeout. */
+/** Returns a function that starts the node with that number. With a session timeout, an old node would stop by itself. */
 async function newCluster(kind: string) {
   const [folder, ports] = [newFolder(), [await getPort(), await getPort(), await getPort()]]
   const peers = ports.map((port, at) => `n${at}=ws://127.0.0.1:${port}`)
@@ -36,7 +36,8 @@ async function newCluster(kind: string) {
       alone: [],
     }[kind]
     const flags = [`--name=n${at}`, `--port=${ports[at]}`, `--data-dir=${folder}/n${at}`, ...own]
-    const node = holdfast(checkout, ['node', '--timing=default', '--quick-start', ...flags])
+    if (checkout === REPOSITORY) flags.push('--session-timeout-ms=0')
+    const node = holdfast(checkout, ['node', '--quick-start', ...flags])
     return { ...node, address: `ws://127.0.0.1:${ports[at]}` }
   }
 }
@@ -78,7 +79,6 @@ describe.runIf(isOnDemand && Object.values(RELEASES).every(hasCommit)).each(Obje
       const stop = (node) => node.child.kill() && node.ended
       const olds = [0, 1, 2].map((at) => startNode(old, at))
       await Promise.all(olds.map(({ said }) => said('has recovered')))
-      // On voters, the others need their votes first.
       await using asker = await (await import(`${old}/packages/client/src/index.ts`)).connect(
         olds[0].address,
         { token },
@@ -91,7 +91,7 @@ describe.runIf(isOnDemand && Object.values(RELEASES).every(hasCommit)).each(Obje
       expect(stdout).toMatch(new RegExp(sentence('n[01]', '0.3.0 or earlier')))
       await asker.lockspace('s').request('the old cluster goes on', String)
 
-      await Promise.all(olds.slice(0, 2).map(stop))
+      for (const node of olds.slice(0, 2)) await stop(node)
       const news = [0, 1].map((at) => startNode(REPOSITORY, at))
       await Promise.all(news.map(({ said }) => said('has recovered')))
       await using cluster = await connect(news[0].address, { token })

@@ -186,7 +186,7 @@ export class MemberIncarnation {
 
   /**
    * Operators cannot send admin commands to these members, so they upgrade the timing of 0.2.0 themselves.
-   * Not in a program that names its timing: its 0.2.0 version could no longer start, as in a rollback.
+   * Not in a program that names its timing.
    */
   #upgradeTiming(): void {
     if (this.#options.timing !== undefined || this.#options.hadTiming === true) return

@@ -88,7 +88,7 @@ describe.runIf(isOnDemand && Object.values(RELEASES).every(hasCommit)).each(Obje
       await stop(olds[2])
       const { code, stdout } = await startNode(REPOSITORY, 2).ended
       expect(code).not.toBe(0)
-      expect(stdout).toMatch(new RegExp(sentence('n[01]', '0.3.0 or earlier')))
+      expect(stdout).toMatch(new RegExp(sentence('(n[01]|a member)', '(0.3.0 or earlier|0.1.0)')))
       await asker.lockspace('s').request('the old cluster goes on', String)
 
       for (const node of olds.slice(0, 2)) await stop(node)

@@ -10,7 +10,7 @@ export function sessionOf({ node, session }: Pick<LockReport, 'node' | 'session'
 export type OfSession = Pick<LockReport, 'node' | 'session' | 'sessionId' | 'orphan'> &
   Pick<SessionReport, 'id'>
 
-/** The id that the session keeps for life. An orphan has outlived its session, and an older client has no id. */
+/** The id that the session keeps for life. An orphan has outlived its session. */
 export function lastingIdOf({ id, sessionId, orphan }: OfSession): string | undefined {
   return orphan === true ? undefined : (id ?? sessionId)
 }

@@ -33,7 +33,7 @@ export function kindOf(lock: LockReport): Kind | undefined {
   if (partOf(lock)) return 'semaphore'
   if (reservedFor(lock) === 'a runOnce marker') return 'runOnce'
   if (/^file-[\w-]{16}$/.test(owner)) return 'file'
-  // The pieces of long names have no label, nor have the web locks of 0.2.0.
+  // The pieces of long names have no label.
   const isWeb = resource.space === 'web-locks' || resource.name.startsWith('-piece:')
   return isWeb && (resource.path?.[0] ?? resource.name) === WEB_ROOT
     ? 'web lock'

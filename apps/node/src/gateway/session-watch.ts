@@ -29,8 +29,7 @@ interface SessionProgram {
   /** The name of the session at this node: `n1/3`. */
   readonly session: string
   /**
-   * Stable for the session's lifetime. Commands show its first 8 digits. Absent for a client of protocol
-   * version 1.
+   * Stable for the session's lifetime. Commands show its first 8 digits. Absent until the handshake.
    */
   readonly id?: string
   /**

@@ -196,7 +196,7 @@ function readablePart(reason: string, { user }: Viewer, { cycle = [] }: Completi
   if (hidden === undefined) return reason
   const where =
     hidden.space === undefined
-      ? 'a cycle whose lockspaces a node of an earlier release does not report'
+      ? 'a cycle whose lockspaces are not known'
       : `a lockspace that user ${user.name} may not read`
   return `${reason.slice(0, hidden.at) || 'the call'} waits in ${where}`
 }

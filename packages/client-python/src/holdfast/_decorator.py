@@ -93,7 +93,7 @@ def decorate(anew: Callable[[], Block], function: Any) -> Any:
 
 
 def _constructor(anew: Callable[[], Block], kind: type) -> Any:
-    """Programs for 0.2.0 may decorate a class."""
+    """On a class, the lock covers only the constructor."""
 
     def locked(*args: Any, **keywords: Any) -> Any:
         with anew():

@@ -41,7 +41,7 @@ export function convertWithTimeout(
       lock.assertHeld()
       return convertWithTimeout(lock, mode, { ...flags, ...(signal && { signal }) }, endsAt)
     })
-  const converting = lock.convert(mode, flagsForNode(flags))
+  const converting = lock.convert(mode, flags)
   if (endsAt === undefined && signal === undefined) return converting
   return race(lock, converting, endsAt, signal).then(
     (answer) => answer ?? abandon(lock, converting, { ...flags, mode }, signal),
@@ -73,15 +73,6 @@ async function abandon(
   void undoLateGrant(lock, outcome, canUndo ? from : undefined).then(end)
   if (canUndo) return
   throw new LockInDoubtError({ resource: lock.resource, mode }, outcome)
-}
-
-/**
- * Strips the timeout from a `noQueue` call, which never waits at the node: older nodes refuse it. An invalid
- * one is left for the node to reject.
- */
-function flagsForNode(flags: ConvertFlags): ConvertFlags {
-  const { timeoutMs = 0, ...unlimited } = flags
-  return flags.noQueue === true && timeoutMs > 0 ? unlimited : flags
 }
 
 /** Returns the function that lets later conversions continue. */

@@ -18,7 +18,7 @@ import { type Page, retryPauseMs } from './queries.ts'
 import { reservedFor } from './reserved-for.ts'
 import type { Session } from './session.ts'
 
-/** How many pages are read for an error. A master of an older release sends all locks of the resource. */
+/** How many pages are read for an error. */
 const PAGES_MAX = 4
 /** The longest wait for the description, in ms. */
 const ANSWER_MS = 250

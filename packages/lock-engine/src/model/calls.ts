@@ -265,15 +265,14 @@ export interface LockFilter {
   readonly lock?: number
   /** The node of the session. */
   readonly node?: NodeName
-  /** Only the locks of resources on which a call waits. A node of an older release lists the others, too. */
+  /** Only the locks of resources on which a call waits. */
   readonly contended?: boolean
-  /** Only resources with these bytes in their whole name, such as `orders/a > b`. A node of an older release lists the others, too. */
+  /** Only resources with these bytes in their whole name, such as `orders/a > b`. */
   readonly search?: string
   /** Adds `value`, `counts`, `blockedBy` and `blocks` to each lock. Default false. */
   readonly details?: boolean
   /**
    * With `resource`, and without `below`: only locks that such a request would wait for, at most 16. Holders come first.
-   * A master of an older release ignores this field.
    */
   readonly inTheWayOf?: HypotheticalRequest
 }

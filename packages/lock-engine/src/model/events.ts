@@ -62,7 +62,7 @@ export function refusalOf(
  * lockspace.
  */
 export interface CycleStep {
-  /** Absent if a node of an earlier release reported the wait. */
+  /** Absent if unknown. Only a user who may read all lockspaces sees such a step. */
   readonly space?: string
   /** The offset of this wait in the description, just after the name of the waiting party. */
   readonly at: number

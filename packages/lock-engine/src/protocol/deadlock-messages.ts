@@ -53,7 +53,7 @@ export const stepBytesMax = 500
 export const cycleBytesMax = 2_000
 export const stepsMax = 32
 
-/** Stands for the steps that a node of an earlier release leaves out. */
+/** Stands for steps that a message leaves out. */
 export const unknownCycle: readonly CycleStep[] = [{ at: 0 }]
 
 /** A queued call. `by`: indexes into the message's `blockers`. */

@@ -189,7 +189,7 @@ export interface Adopted {
 }
 
 /**
- * Acknowledgements that let the receiver discard state. No call waits for them, and older releases send none.
+ * Acknowledgements that let the receiver discard state. No call waits for them.
  */
 export type Acknowledgement =
   /** The holder has received the denial of its queued request. */

@@ -102,7 +102,7 @@ export type QueryMessage =
       /** The scan to continue. Absent: start at the first lock. */
       readonly scan?: number
       readonly limit: number
-      /** Allows `handedOver` and `ofSession`. A node of 0.2.0 would pass them on to clients that refuse them. */
+      /** Without it, a master of 0.4.0 leaves out `handedOver` and `ofSession`. */
       readonly marks?: boolean
     }
   | {

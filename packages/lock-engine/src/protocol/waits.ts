@@ -33,7 +33,7 @@ export interface Wait extends LockVersion {
   readonly waitedMs: Millis
   /** True when the call has waited for `deadlockMs` of its lockspace. */
   readonly isDue: boolean
-  /** The lockspace of the call. Absent from a node of an earlier release. */
+  /** The lockspace of the call. */
   readonly space?: string
   /** The description that follows "waits for": `EX on orders/a`. At most 160 characters. */
   readonly words: string

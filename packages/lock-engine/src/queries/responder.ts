@@ -98,7 +98,7 @@ export class QueryResponder {
 
   #collectPage(
     scan: Scan,
-    { limit: locksMax, marks }: QueryRequest,
+    { limit: locksMax }: QueryRequest,
   ): { readonly locks: readonly LockInfo[]; readonly isOver: boolean } {
     const locks: LockInfo[] = []
     let bytes = 0
@@ -114,7 +114,7 @@ export class QueryResponder {
         scan.putBack(copy)
         break
       }
-      locks.push(marks === true ? marked(info, copy, scan.filter) : info)
+      locks.push(marked(info, copy, scan.filter))
     }
     return { locks, isOver: false }
   }

@@ -20,13 +20,15 @@
  *
  * So a cluster's acknowledged writes form a single history, to which a joining node on a copy adds nothing.
  */
+
 import type { NodeName } from '@holdfast/primitives'
+import { olderPeer } from '@holdfast/primitives/internal'
 import { PENDING_JOINS_MAX } from '../model/limits.ts'
 import type { MembershipMessage, MessageBody, MessageOf } from '../model/messages.ts'
 import { type SharedRecord, serialOf } from '../model/shared-record.ts'
 import { keepaliveMs } from '../model/store-timing.ts'
 import { memberOf, type ProcessId, type View } from '../model/view.ts'
-import { isLeader, isSelfMember, send, toMessage } from '../rules/state.ts'
+import { halt, isLeader, isSelfMember, send, toMessage } from '../rules/state.ts'
 import { areMostBehind, hasOwnStore, hasStore, successionOrder } from './leader-choice.ts'
 import { mayOverwrite } from './rival-record.ts'
 import {
@@ -63,6 +65,8 @@ export function noteVisibility(
   const serial = serialOf(record)
   visibility.seesWrites ||=
     before?.view.clusterId === record.view.clusterId && before.stamp !== record.stamp
+  // A writer without sequence numbers answers no probe, so no message would show that it lives.
+  if (serial === undefined && visibility.seesWrites) halt(state, olderPeer('a member', '0.1.0'))
   visibility.isProven ||= serial !== undefined && serial >= (visibility.awaited?.serial ?? Infinity)
 }
 

@@ -10,7 +10,7 @@ export interface Ballot {
   readonly node: NodeName
   /**
    * An operator may start two processes under one name. With equal ballots both could count the same answers, and decide
-   * different views. Older releases do not send this.
+   * different views. Old records lack it.
    */
   readonly incarnation?: Incarnation
 }

@@ -31,7 +31,7 @@ export function nameTiming(timing: MembershipTiming): string {
 
 /**
  * The admin command that gives a 0.2.0 cluster the current bound on clock drift; `undefined` for other
- * clusters. It spells out `rho`, so that a 0.2.0 leader interprets it the same way.
+ * clusters.
  */
 export function driftUpgradeCommand(timing: MembershipTiming): string | undefined {
   if (timing.rho !== RHO_LEGACY) return undefined

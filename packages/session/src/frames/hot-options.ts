@@ -1,5 +1,5 @@
 /**
- * The compact encoding that protocol version 3 adds: a request with a timeout, a label or both. See
+ * The compact encoding of a request with a timeout, a label or both. See
  * `docs/wire.md` for the layout.
  */
 import { isPlainLabel, isPlainTimeout, textOfUtf8, utf8Of } from '@holdfast/lock-engine/internal'

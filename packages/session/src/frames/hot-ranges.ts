@@ -1,5 +1,5 @@
 /**
- * The compact encodings that protocol version 2 adds: the request and the grant of a file lock. See
+ * The compact encodings of the request and the grant of a file lock. See
  * `docs/wire.md` for the layout.
  */
 import type { Draft } from '@holdfast/primitives/internal'

@@ -128,7 +128,7 @@ export type SessionCall =
   | { readonly kind: 'save'; readonly call: number }
   /**
    * Makes the cluster keep the claim of the lock `held` for `forMs`, whatever becomes of the lock and its node.
-   * Only after a status with `reserves`. Safe to repeat. The answer is `reserved` or `refused`.
+   * Safe to repeat. The answer is `reserved` or `refused`.
    */
   | {
       readonly kind: 'reserve'
@@ -149,32 +149,30 @@ export type SessionCall =
       readonly nonce: string
     }
   /** Keeps the session alive. The answer returns `sent` unchanged. */
-  /** `version`: that of the client, once for each node of version 3. */
+  /** `version`: that of the client, once on each connection. */
   | {
       readonly kind: 'ping'
       readonly call: number
       readonly sent: number
       readonly version?: number
       /**
-       * Deadlock detection treats all of the program's sessions with this flag as one party. Only for a node
-       * of version 3.
+       * Deadlock detection treats all of the program's sessions with this flag as one party.
        */
       readonly isJoint?: boolean
-      /** Calls of this session that tasks with locks await. Only for a node of version 6. */
+      /** Calls of this session that tasks with locks await. */
       readonly tasks?: readonly TaskWait[]
       /**
        * Asks for the lease of the program's session on another connection to this node, by its name in `opened`.
-       * Only for a node of version 6.
        */
       readonly renews?: Readonly<Record<'session' | 'secret', string>>
-      /** Asks to extend the lease to the session timeout, but at most to this. Only for a node of version 7. */
+      /** Asks to extend the lease to the session timeout, but at most to this. */
       readonly timeoutMs?: Millis
       /** Answers `wantsToken`: the SHA-256 of the token that the program has now, in hexadecimal digits. */
       readonly tokenDigest?: string
     }
   /**
    * Ends the session and frees its locks. After `closed`, it acknowledges that the program has been notified.
-   * `isLoss`, for the metrics of a node of version 6: the client has given up locks, as at the end of its lease.
+   * `isLoss`, for the node's metrics: the client has given up locks, as at the end of its lease.
    */
   | { readonly kind: 'close'; readonly call: number; readonly isLoss?: boolean }
 
@@ -219,10 +217,10 @@ export type SessionEvent =
       readonly status?: NodeStatus
       /**
        * With the status: the directory nodes over which names are hashed. Empty when the program may not open
-       * direct sessions (branches). Absent while any member runs a release without them.
+       * direct sessions (branches).
        */
       readonly directory?: readonly DirectoryShare[]
-      /** With the status: true when the cluster takes `reserve`. Only for a client of version 5. */
+      /** With the status: always true. A client of 0.4.0 sends no `reserve` without it. */
       readonly reserves?: boolean
       readonly sessions?: readonly SessionReport[]
       readonly locks?: readonly LockReport[]
@@ -266,15 +264,14 @@ export type SessionEvent =
       readonly offeredMs?: Millis
       /** A human-readable reason why the node's lease is about to expire. */
       readonly threat?: string
-      /** The user has a newer token than this connection has shown. Only for a client of version 4. */
+      /** The user has a newer token than this connection has shown. */
       readonly wantsToken?: boolean
-      /** The version of the node, once for each client of version 2. */
+      /** The version of the node: see `wire-version.ts`. */
       readonly version?: number
     }
   /**
    * The node is shutting down gracefully, and will soon grant this session no new locks, except children of
-   * its own. It may end the session after `forMs`: migrate the session, or finish and unlock. Only nodes of
-   * version 1 send `saves`.
+   * its own. It may end the session after `forMs`: migrate the session, or finish and unlock.
    */
   | { readonly kind: 'leaving'; readonly forMs: Millis }
   /**

@@ -6,7 +6,7 @@ import type { Program } from './session-report.ts'
 /** What a node knows of itself and of the cluster. */
 export interface NodeStatus {
   readonly node: NodeName
-  /** The version of `@holdfast/node` that this node runs; `unknown` in a bundled program. Older nodes do not send this. */
+  /** The version of `@holdfast/node` that this node runs; `unknown` in a bundled program. */
   readonly release?: string
   /** `frozen`: the node is in the view but may not act, because no quorum supports it. A `witness` only votes. */
   readonly state: 'joining' | 'member' | 'frozen' | 'leaving' | 'witness'
@@ -30,13 +30,12 @@ export interface NodeStatus {
    * none, and without a fence.
    */
   readonly unfenced?: readonly NodeName[]
-  /** Present while a recovery waits for sessions of lost nodes. Older nodes do not send this. */
+  /** Present while a recovery waits for sessions of lost nodes. */
   readonly awaited?: AwaitedSessions
   /** The members whose access files differ from that of this node. Absent when there is none. */
   readonly accessDiffers?: readonly NodeName[]
   /**
-   * The agreed timing, in the syntax of `holdfast timing`: `default graceMs=5000`. Absent without a view, and
-   * for older nodes.
+   * The agreed timing, in the syntax of `holdfast timing`: `default graceMs=5000`. Absent without a view.
    */
   readonly timing?: string
   /** The user who has asked, if that user may not read all lockspaces. Lists of locks and sessions then leave some out. */
@@ -94,11 +93,11 @@ export interface MemberReport {
    * work.
    */
   readonly state: 'member' | 'suspect' | 'leaving' | 'drained'
-  /** The member's `release`. Absent until the member has reported it, and for older nodes. */
+  /** The member's `release`. Absent until the member has reported it. */
   readonly release?: string
   /** The time since the last message of a suspect. */
   readonly silentMs?: Millis
-  /** Only in a status with `counts`. Absent when the member has not answered, and for older nodes. */
+  /** Only in a status with `counts`. Absent when the member has not answered. */
   readonly counts?: MemberCounts
 }
 
@@ -125,7 +124,7 @@ export interface VoteCount {
   readonly total: number
   /** Fault tolerance: true when the cluster survives the loss of any one voter. */
   readonly spare: boolean
-  /** How many nodes may vote. The others stand by. Older nodes do not send this. */
+  /** How many nodes may vote. The others stand by. */
   readonly votersMax?: number
   /** The voter that wins an even split. Absent when there is none. */
   readonly tieBreaker?: NodeName

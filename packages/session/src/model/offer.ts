@@ -1,13 +1,10 @@
 /**
  * The handshake of a session. On the wire its call is named `ticket`, which has nothing to do with hand-overs.
- *
- * A client names its version in the text of that call, which nodes of every release accept. A node of version 1
- * would end the connection at a new kind of call, and would refuse a second subprotocol.
  */
 
 import type { SessionCall } from './messages.ts'
 
-/** What a client of version 2 offers. */
+/** What a client offers. */
 export interface Offer {
   /** 16 to 48 random letters and digits. The id of the session is its hash. */
   readonly secret: string
@@ -20,7 +17,7 @@ export function textOfOffer({ secret, lasts }: Offer): string {
   return `v2-${lasts ? 'lasting' : 'fixed'}-${secret}`
 }
 
-/** The offer in the text of a handshake. `undefined` for a client of version 1. */
+/** The offer in the text of a handshake. `undefined` for any other text. */
 export function offerIn(text = ''): Offer | undefined {
   const [, kind, secret] = /^v2-(lasting|fixed)-(\w{16,48})$/.exec(text) ?? []
   return secret === undefined ? undefined : { secret, lasts: kind === 'lasting' }
@@ -34,7 +31,7 @@ export function secretOfBranch(first: string, number: number): string {
   return `b${number}_${first}`
 }
 
-/** Begins the secret of an administrator's session, which a full node still accepts. Older nodes see no difference. */
+/** Begins the secret of an administrator's session, which a full node still accepts. A node of 0.4.0 sees no difference. */
 export const ADMIN_PREFIX = 'admin_'
 
 /** True for the call that opens such a session, or attaches it to another node. */

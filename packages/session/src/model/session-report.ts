@@ -18,7 +18,7 @@ export interface Program {
 
 /** A session, and the program that has it. */
 export interface SessionReport {
-  /** The session keeps it for life, whatever node it uses. Absent for clients and nodes of version 1. */
+  /** The session keeps it for life, whatever node it uses. Absent until the handshake. */
   readonly id?: string
   /** The session's current node. */
   readonly node: NodeName

@@ -5,7 +5,7 @@
  *     caller ── node-question ──► the session's node
  *       └◄────── node-answer ────────┘
  *
- * Every request has a timeout, because the peer may be down or run an older release.
+ * Every request has a timeout, because the peer may be down.
  */
 import { taskLimits } from '@holdfast/lock-engine/internal'
 import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'

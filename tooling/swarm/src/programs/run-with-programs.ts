@@ -46,6 +46,8 @@ const POLL_MS = 100
 const FINISH_MS = 120_000
 /** A process should end this soon after it has closed its cluster, ms. */
 const EXIT_MS = 500
+/** After a fault, a session may need this long to deliver its `close` at another node: see `closing.ts`. */
+const CLOSING_MS = 2_000
 
 export async function runWithPrograms(world: World): Promise<void> {
   const { options, simulation } = world
@@ -86,7 +88,10 @@ export async function runWithPrograms(world: World): Promise<void> {
 
   for (const program of programs) program.end()
   await loop.until('the last jobs', FINISH_MS, () => unfinished(running))
-  await loop.until('all clusters are closed', EXIT_MS, () => leftInProcess(sockets))
+  const closedAt = simulation.now
+  const wasSpared = ({ program }: Process): boolean => !world.faultLog.hadFailure(program, closedAt)
+  await loop.until('all clusters are closed', EXIT_MS, () => leftInProcess(sockets, wasSpared))
+  await loop.until('each close is delivered', CLOSING_MS, () => leftInProcess(sockets, () => true))
   await loop.until('all sessions have ended', options.boundMs, () => leftOfPrograms(world))
   void new Process('operator', [], clock).run(async () => {
     await using cluster = await connectTo(membersOf(world).map(sockets.addressOf))
@@ -257,10 +262,14 @@ function unfinished(running: ReadonlySet<Runner>): string | undefined {
   return `${[...running].map(({ doing }) => doing).join(', ')} still run`
 }
 
-function leftInProcess({ open: [socket] }: Sockets): string | undefined {
+function leftInProcess(
+  { open }: Sockets,
+  counts: (process: Process) => boolean,
+): string | undefined {
+  const socket = [...open].find(({ process }) => counts(process))
   if (socket !== undefined)
     return `${socket.process.program} has a connection to ${socket.remote.node}`
-  const timer = findKeepingTimer()
+  const timer = findKeepingTimer(counts)
   return timer && `a timer of ${timer.delayMs} ms keeps a process alive`
 }
 

@@ -30,8 +30,10 @@ export function useSystem(next: System): void {
 }
 
 /** A timer that would keep a process from ending. */
-export function findKeepingTimer(): Timer | undefined {
-  return [...timers].find(({ keepsProcess, process }) => keepsProcess && !process.isKilled)
+export function findKeepingTimer(counts: (process: Process) => boolean): Timer | undefined {
+  return [...timers].find(
+    ({ keepsProcess, process }) => keepsProcess && !process.isKilled && counts(process),
+  )
 }
 
 class Timer {

@@ -52,6 +52,8 @@ const inOutages = inRounds({
     if (crashes === 2)
       stage.after(stage.promiseMs, () => stage.atEnd(stage.world.store.cut(names, 'silently')))
     stage.after(1.5 * stage.promiseMs, () => {
+      // No node stays.
+      stage.atEnd(stage.world.faultLog.add({ kind: 'severe' }))
       for (const node of stage.others()) {
         if (stage.random.chance(crashes, 2)) node.crash()
         else node.give({ kind: 'leave' })

@@ -61,7 +61,10 @@ export const joinedWhileAlone: Schedule = inRounds({
     stage.after(savesInMs - random.below(2 * promiseMs), () => {
       const way = random.below(3)
       if (way === 0) stage.isolate(second)
-      else if (way === 1) second.give({ kind: 'leave', permanent: true })
+      if (way !== 1) return
+      // If both leave as members, neither saves, and no node stays.
+      if (second.machine?.view !== undefined) world.faultLog.add({ kind: 'severe' }, 3 * promiseMs)
+      second.give({ kind: 'leave', permanent: true })
     })
   },
 })

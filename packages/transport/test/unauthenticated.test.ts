@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events'
 import type { Socket } from 'node:net'
 import { afterEach, expect, test, vi } from 'vitest'
-import { networkOf, Strangers } from '../src/sockets/admission.ts'
+import { networkOf, Strangers } from '../src/sockets/unauthenticated.ts'
 
 // This test plays the time of the module.
 vi.mock('@holdfast/transport/timers', () => globalThis)

@@ -114,7 +114,7 @@ async function writeCommonJs(folder) {
   const { code, libraries } = await bundleCommonJs(folder, modules, { external })
   await replace(join(folder, COMMON_JS), code)
   const check = needed.includes('@holdfast/primitives')
-    ? "require('@holdfast/primitives').checkNodeVersion(process.versions.node)\n"
+    ? "require('@holdfast/primitives/internal').checkNodeVersion(process.versions.node)\n"
     : ''
   for (const file of modules) {
     const all = `./${posix.relative(posix.dirname(file), COMMON_JS)}`

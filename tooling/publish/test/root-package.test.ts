@@ -57,7 +57,7 @@ test('its notice lists each library in it', () => {
 })
 
 test.each([
-  ['client', ['@msgpack/msgpack', 'ws']],
+  ['client', ['@msgpack/msgpack', 'leven', 'ws']],
   ['transport', ['@msgpack/msgpack']],
   ['transport-ws', ['ws']],
 ])('the notice of @holdfast/%s lists %j', async (name, libraries) => {

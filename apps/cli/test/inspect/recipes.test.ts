@@ -13,11 +13,6 @@ const begin = (...calls: readonly unknown[]) => void Promise.allSettled(calls)
 const said = async (...words: readonly string[]) => (await holdfast(...words)).stdout
 const flat = (text: string) => text.replace(/\s+/g, ' ')
 
-/** The calls of a semaphore of two, as a client of 0.2.0 makes them. */
-async function oldSemaphore(space) {
-  for (const name of ['1', '2', 'turn-of-2']) await space.acquire(`it/${name}`)
-  begin(space.acquire('it/1'), space.acquire('it/2'))
-}
 const jobs = (count: number, slots: number) => (space) =>
   begin(...Array.from({ length: count }, () => semaphore(space, 'it', { slots }).request(work)))
 const twice = (call) => (space, cluster) => begin(call(space, cluster), call(space, cluster))
@@ -31,7 +26,6 @@ test.each([
   ],
   ['large', jobs(13, 12), /12 of 12 in use, 1 waits /, 'has 12 slots'],
   ['roomy', jobs(2, 3), /2 of 3 in use /, 'A slot is free'],
-  ['old', oldSemaphore, /2 of 2 in use, 1 waits /, 'is a semaphore: 2 of 2'],
   [
     'lead',
     twice((space) => leaderElection(space, 'it').lead('me', work)),

@@ -3,7 +3,6 @@
 import type { Cluster } from '@holdfast/client'
 import { expect, test, vi } from 'vitest'
 import { SessionManager } from '../../src/machine/sessions/session-manager.ts'
-import { Releases } from '../../src/machine/status/releases.ts'
 import { connectTo, namesOf, nodeOf, pairs, useNodes, warm } from '../support/busy-programs.ts'
 
 useNodes()
@@ -113,29 +112,6 @@ test('the search denies a call when its program gets the lock before it', async 
     { outcome: 'granted' },
     { outcome: 'deadlock' },
   ])
-})
-
-test('when a node goes back to a release that cannot see a cycle, the client ends the wait', async () => {
-  // The nodes never hear that sessions are of one party.
-  const { call } = SessionManager.prototype
-  vi.spyOn(SessionManager.prototype, 'call').mockImplementation(function (
-    session,
-    { isJoint: _, ...given },
-    now,
-  ) {
-    call.call(this, session, given, now)
-  })
-  const programs = await Promise.all([0, 0].map(warm))
-  const [one, two] = await Promise.all(programs.map(rootsOf))
-  const held = [below(programs[0], one.n1), below(programs[1], two.n2)]
-  await Promise.all(held.map(({ completion }) => completion))
-  const waiting = [below(programs[0], one.n2), below(programs[1], two.n1)]
-  vi.spyOn(Releases.prototype, 'splitsPrograms').mockReturnValue(true)
-  expect(await Promise.race(waiting.map(({ completion }) => completion))).toMatchObject({
-    outcome: 'deadlock',
-    reason: expect.stringContaining('earlier release'),
-  })
-  expect(held.map((lock) => lock.held)).toEqual([true, true])
 })
 
 test('a long wait stays while the search knows branches, also at a node that offers no more', async () => {

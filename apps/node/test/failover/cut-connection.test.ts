@@ -1,8 +1,10 @@
 // @module-tag slow
 /** A client whose connection is cut, or falls silent, goes on with its locks in another one. */
+
 import { createServer, type Server, type Socket, connect as tcpConnect } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect } from '@holdfast/client'
+import { TUNING } from '@holdfast/client/internal'
 import { webSocketTransport } from '@holdfast/transport-ws'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { createNode, type Node } from '../../src/index.ts'
@@ -113,7 +115,7 @@ test.each([
     await using cluster = await away(mayBlockMs)
     await using here = await connect(node.address ?? '', {
       token,
-      limits: { openMs: Number.POSITIVE_INFINITY },
+      [TUNING]: { limits: { openMs: Number.POSITIVE_INFINITY } },
     })
     const { top, lock, had } = await holdOne(cluster, how)
     const ends: unknown[] = []

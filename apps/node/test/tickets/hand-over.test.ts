@@ -16,16 +16,13 @@ import {
 import { testCluster } from '@holdfast/client/testing'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createNode } from '../../src/index.ts'
-import { Reservations } from '../../src/machine/reservations/reservations.ts'
 import { SessionManager } from '../../src/machine/sessions/session-manager.ts'
-import { Releases } from '../../src/machine/status/releases.ts'
 import {
   connectTo,
   holdAll,
   namesOf,
   nodeOf,
   nodes,
-  pairs,
   useNodes,
   warm,
 } from '../support/busy-programs.ts'
@@ -134,24 +131,6 @@ describe('in a cluster', () => {
     expect((await redeem(worker, ticket)).held).toBe(true)
   })
 
-  test('beside 0.2.0, a hand-over whose answer is lost in a move gives a good ticket', async () => {
-    vi.spyOn(Reservations.prototype, 'put').mockImplementation((_, answer, now) =>
-      answer('unsupported', now),
-    )
-    const web = await spaceAt(1)
-    const lock = await web.acquire('a')
-    const { home } = lock.handle
-    // The session looks as after a move when the node has the first hand-over.
-    atCall(
-      (call) => 'handOver' in call,
-      () => {
-        home.machine.settlements += 1
-      },
-    )
-    const taken = await redeem(await spaceAt(0), await handOver(lock, LONG))
-    expect(taken.token - lock.token).toBe(2n)
-  })
-
   test('hand-overs during the orderly stop of their node give good tickets', async () => {
     const [web, worker] = [await connectTo(1, { direct: false }), await spaceAt(0)]
     const locks = await holdAll(web, namesOf('a', 6))
@@ -170,15 +149,6 @@ describe('in a cluster', () => {
     })
     const [text] = await Promise.all([ticket, nodes[1].leave()])
     expect((await redeem(worker, text)).held).toBe(true)
-  })
-
-  test('a cluster without reservations gets no routing', async () => {
-    const { work } = Reservations.prototype
-    vi.spyOn(Reservations.prototype, 'work').mockImplementation(function (now) {
-      this.isSupported = false
-      work.call(this, now)
-    })
-    expect(await pairs(await connectTo(0), namesOf('a', 600))).toEqual(['n1'])
   })
 
   test('a ticket for a shared or a kept lock works once', async () => {
@@ -213,8 +183,6 @@ describe('in a cluster', () => {
     await expect(handOver(child)).rejects.toThrow(LockRefusedError)
     await child.unlock()
     await expect(handOver(child)).rejects.toThrow(LockUnlockedError)
-    vi.spyOn(Releases.prototype, 'splitsPrograms').mockReturnValue(true)
-    await expect(handOver(parent)).rejects.toThrow('upgrade all nodes')
     expect(parent.held).toBe(true)
   })
 })
@@ -234,31 +202,24 @@ describe('with a lease that a test can wait out', () => {
   })
 })
 
-test.each(['reservations', 'the orphans of 0.3.0'])(
-  'tickets and their times survive the restart of a node that is alone, as %s',
-  async (kind) => {
-    const put = vi.spyOn(Reservations.prototype, 'put')
-    onTestFinished(() => put.mockRestore())
-    if (kind !== 'reservations')
-      put.mockImplementation((_, answer, now) => answer('unsupported', now))
-    const dataDir = await mkdtemp(join(tmpdir(), 'hand-over-'))
-    onTestFinished(() => rm(dataDir, { recursive: true }))
-    const options = { name: 'n1', dataDir, listen: { port: 0 } }
-    const before = await createNode(options)
-    const web = await before.connect()
-    const ticket = await handOver(await web.lockspace('s').acquire('kept', { keep: true }), LONG)
-    await handOver(await web.lockspace('s').acquire('ending'), { withinMs: 2_000 })
-    await web.close()
-    await before.leave()
-    await before.close()
-    await using after = await createNode(options)
-    await using cluster = await after.connect()
-    const worker = cluster.lockspace('s')
-    await expect(worker.acquireOrphan('kept')).rejects.toThrow(OrphanNotFoundError)
-    expect((await redeem(worker, ticket)).held).toBe(true)
-    await worker.acquire('ending')
-  },
-)
+test('tickets and their times survive the restart of a node that is alone', async () => {
+  const dataDir = await mkdtemp(join(tmpdir(), 'hand-over-'))
+  onTestFinished(() => rm(dataDir, { recursive: true }))
+  const options = { name: 'n1', dataDir, listen: { port: 0 } }
+  const before = await createNode(options)
+  const web = await before.connect()
+  const ticket = await handOver(await web.lockspace('s').acquire('kept', { keep: true }), LONG)
+  await handOver(await web.lockspace('s').acquire('ending'), { withinMs: 2_000 })
+  await web.close()
+  await before.leave()
+  await before.close()
+  await using after = await createNode(options)
+  await using cluster = await after.connect()
+  const worker = cluster.lockspace('s')
+  await expect(worker.acquireOrphan('kept')).rejects.toThrow(OrphanNotFoundError)
+  expect((await redeem(worker, ticket)).held).toBe(true)
+  await worker.acquire('ending')
+})
 
 test('a cluster for tests has tickets, and wrong input is named', async () => {
   await using cluster = await testCluster()

@@ -123,7 +123,7 @@ test('the warning comes once for each overflow, and at most every ten minutes', 
 describe('voters', () => {
   useNodes({ ...patient, http, timing: { ...patient.timing, promiseMs: 15_000 } })
 
-  test('keep all through the death of the primary, and purge them', async () => {
+  test('keep all through the death of the primary, and purge the tickets', async () => {
     const { members } = await nodes[0].status()
     const [primary, other] = members
       .toSorted((a, b) => a.joined - b.joined || a.id - b.id)
@@ -136,7 +136,7 @@ describe('voters', () => {
     await expectAll(other, tickets)
     await using cluster = await other.connect()
     await cluster.lockspace('s').purge()
-    await expect.poll(() => gauges(other)).toEqual({ all: 0, volatile: 0 })
+    await expect.poll(() => gauges(other)).toEqual({ all: MARKERS, volatile: 0 })
   })
 })
 

@@ -3,9 +3,10 @@ import { TLSSocket } from 'node:tls'
 import { olderPeer } from '@holdfast/primitives/internal'
 import { answerHello } from '../adapter/handshake.ts'
 import type { PeerIdentity, PeerRole, TransportLimits } from '../transport.ts'
-import { type AdmissionLimits, addressOf, Strangers } from './admission.ts'
+import type { AdmissionLimits } from './admission.ts'
 import { type SocketTransportOptions, tokensOf } from './options.ts'
 import { Challenges, isBearerOf } from './proof.ts'
+import { addressOf, Strangers } from './unauthenticated.ts'
 
 /** A dialer that has proved its role. */
 export interface Admitted {

@@ -10,8 +10,8 @@ import { librariesOf, licenceOf, NOTICES, noticesOf } from './notices.mjs'
 
 /** Two folders deep, as the module that reads `package.json` by its own address. */
 const COMMON_JS = './dist/commonjs/all.cjs'
-/** This library reads globals that jsdom lacks, so it goes into the CommonJS form. */
-const INSIDE = '@msgpack/msgpack'
+/** These go into the CommonJS form: the first reads globals that jsdom lacks, and the second is only an ES module. */
+const INSIDE = ['@msgpack/msgpack', 'leven']
 /** This file of `@holdfast/transport-ws` becomes a copy of the library in the folder `WS`. */
 const WS_COPY = 'dist/ws-library.js'
 export const WS = besideThis('../../../packages/transport-ws/node_modules/ws')
@@ -110,7 +110,7 @@ async function writeCommonJs(folder) {
   const manifest = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'))
   const needed = Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies })
   const modules = Object.values(manifest.exports).flatMap((target) => target.default ?? [])
-  const external = needed.filter((name) => name !== INSIDE)
+  const external = needed.filter((name) => !INSIDE.includes(name))
   const { code, libraries } = await bundleCommonJs(folder, modules, { external })
   await replace(join(folder, COMMON_JS), code)
   const check = needed.includes('@holdfast/primitives')

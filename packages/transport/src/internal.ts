@@ -27,7 +27,6 @@ export type { Frames, Packet, PacketCodec, PacketCodecOptions } from './codec/pa
 export type { RefusedReason } from './codec/scan.ts'
 export type { TransportCapabilities } from './conformance/fixture.ts'
 export type { TransportErrorCode } from './errors.ts'
-export type { Link, LinkLimits, LinkSegment, Sequenced } from './link/link.ts'
 export type { MemoryNetwork, MemoryNetworkOptions } from './memory/memory-network.ts'
 export type { MemoryFaults, MemoryFrame, MemoryRule } from './memory/memory-wires.ts'
 export type { AdmissionLimits } from './sockets/admission.ts'

@@ -1,7 +1,8 @@
 import { createRandom } from '@holdfast/primitives'
 import { isText } from '@holdfast/primitives/internal'
 import { createPacketCodec } from '@holdfast/transport'
-import type { Link, LinkSegment, Packet } from '@holdfast/transport/internal'
+import type { Packet } from '@holdfast/transport/internal'
+import type { Link, LinkSegment } from '@holdfast/transport/link'
 import { createLink } from '@holdfast/transport/link'
 import { describe, expect, it } from 'vitest'
 

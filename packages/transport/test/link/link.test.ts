@@ -1,5 +1,5 @@
 import { createRandom } from '@holdfast/primitives'
-import type { LinkSegment } from '@holdfast/transport/internal'
+import type { LinkSegment } from '@holdfast/transport/link'
 import { createLink } from '@holdfast/transport/link'
 import { describe, expect, it } from 'vitest'
 import { consumeSome, createPair, type Faults } from './lossy-path.ts'

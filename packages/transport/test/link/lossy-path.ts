@@ -1,6 +1,6 @@
 import type { Instant } from '@holdfast/primitives'
 import type { Random } from '@holdfast/primitives/internal'
-import type { Link, LinkLimits, LinkSegment } from '@holdfast/transport/internal'
+import type { Link, LinkLimits, LinkSegment } from '@holdfast/transport/link'
 import { createLink } from '@holdfast/transport/link'
 
 /** How bad a path is: each a chance in a hundred. */

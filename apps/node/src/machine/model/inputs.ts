@@ -2,7 +2,7 @@
 import type { RegisterAnswer } from '@holdfast/membership/internal'
 import type { Incarnation, Millis, NodeName } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
-import type { LinkSegment } from '@holdfast/transport/internal'
+import type { LinkSegment } from '@holdfast/transport/link'
 
 /** The sender of a packet, as authenticated by the transport handshake. */
 export interface PacketSource {

@@ -11,7 +11,7 @@
  */
 import type { Epoch, Incarnation, Instant, NodeId, NodeName } from '@holdfast/primitives'
 import { Fifo } from '@holdfast/primitives/internal'
-import type { Link, LinkSegment } from '@holdfast/transport/internal'
+import type { Link, LinkSegment } from '@holdfast/transport/link'
 import { createLink, LINK_LIMITS } from '@holdfast/transport/link'
 import type { PacketSource } from '../model/inputs.ts'
 

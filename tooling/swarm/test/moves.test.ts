@@ -35,6 +35,7 @@ test.each([
   ['a client unlocks between two stalls, and keeps its session', 87_008_060],
   ['the unlock of a parent overtakes that of its subtree', 89_008_700],
   ['a master refuses the reclaim of a parent, and accepts that of its child', 91_000_295],
+  ['the last old member leaves during a grace period, just after a node has joined', 130_500_387],
 ])('a world is clean in which %s', async (_, seed) => {
   expect((await runSeed(seed)).failure).toBeUndefined()
 })

@@ -17,7 +17,8 @@
  *
  * A joining node cannot know whether an earlier grace period is still running. It therefore refuses attaches
  * until all members have sent `reclaims-done`, which lets it send its own immediately. Otherwise a
- * crash-looping member would keep all trees closed.
+ * crash-looping member would keep all trees closed. It relies on the older members to wait, so it waits itself
+ * if the oldest leave first.
  */
 import type { Membership, View } from '@holdfast/membership'
 import { waitOutMs } from '@holdfast/membership/internal'
@@ -77,6 +78,7 @@ export class ReclaimBarrier {
 
   install(view: View): void {
     if (needsGrace(view)) this.#beginGrace(view)
+    if (this.#isJoining && hasLostOldest(this.#view, view)) this.#beginGrace(view)
     this.#view = view
     this.hasGraceElapsed = false
     this.#report = { stage: 'not-due' }
@@ -181,4 +183,10 @@ export class ReclaimBarrier {
 function needsGrace({ ghosts, members, lastActive }: View): boolean {
   if (ghosts.length > 0) return true
   return lastActive > 0 && members.every(({ joined }) => joined > lastActive)
+}
+
+/** True if the members that had joined first are all gone. They may have left during a grace period. */
+function hasLostOldest(before: View | undefined, view: View): boolean {
+  const firstJoined = ({ members }: View): number => Math.min(...members.map((one) => one.joined))
+  return before !== undefined && firstJoined(view) > firstJoined(before)
 }

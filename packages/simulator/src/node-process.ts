@@ -45,9 +45,9 @@ export interface NodeSetup {
 const INBOX_MAX = 50_000
 /**
  * How many consecutive ticks may leave the deadline in the past before the run fails as a livelock. A state
- * machine that does long work in small chunks needs a few thousand.
+ * machine that does long work in small chunks may need over ten thousand.
  */
-const SPIN_MAX = 10_000
+const SPIN_MAX = 50_000
 /** The precision of clocks, in ms. It is needed because a rate is not a binary fraction. */
 const ROUNDING_MS = 1e-6
 /** How long a turn lasts at most, in virtual ms. The driver has the same bound. */

@@ -15,6 +15,7 @@ test.each(['all-crash-in-grace', 'all-crash-on-store'])(
 test.each([
   ['on an empty store', 'record-lost-in-grace'],
   ['after a view without members', 'view-in-grace'],
+  ['when those leave', 'oldest-leave-in-grace'],
 ])('new nodes wait for the grace of the last ones %s', async (_, schedule) => {
   const { failure, counts } = await runSeed(2, { schedule })
   expect(failure).toBeUndefined()

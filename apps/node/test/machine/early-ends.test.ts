@@ -131,6 +131,20 @@ test('a node that cannot remove a ticket from its disk halts, and does not answe
   ])
 })
 
+test('a session ends with the lease of its node, while the disk still removes a ticket', () => {
+  const { cluster } = saved()
+  restart(cluster)
+  recover(cluster)
+  const session = cluster.session('n1')
+  cluster.run(10)
+  cluster.diskMs = 60_000
+  cluster.call('n1', session, { kind: 'purge' })
+  const call = cluster.request('n1', session, 1, 'other')
+  cluster.runUntil(() => cluster.kindsHeard('n1', session).includes('closed'))
+  cluster.run(70_000)
+  expect(cluster.completion('n1', session, call)).toBeUndefined()
+})
+
 test('a second node joins a node that has restored tickets, and those leave the disk', () => {
   const { cluster } = saved()
   restart(cluster)

@@ -226,6 +226,15 @@ export const freeingPlants: readonly Bug[] = [
     schedule: 'view-in-grace',
   },
   {
+    name: 'oldest-take-the-grace-along',
+    seed: 40,
+    file: grace,
+    find: 'this.#isJoining && hasLostOldest(this.#view, view)',
+    replace: 'false',
+    note: 'the members that wait for a grace period leave, and the one that has just joined does not wait',
+    schedule: 'oldest-leave-in-grace',
+  },
+  {
     name: 'founder-ignores-the-grace',
     file: 'packages/membership/src/by-store/bootstrap.ts',
     find: ' + clientsMs',

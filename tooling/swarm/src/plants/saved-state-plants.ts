@@ -54,6 +54,14 @@ const bugs: readonly Bug[] = [
     schedule: 'killed-in-removal-alone',
   },
   {
+    name: 'end-waits-for-removal',
+    file: `${restart}/write-ahead.ts`,
+    find: "output.kind === 'session' && endsUnasked(output)",
+    replace: 'false',
+    note: 'a node has lost its lease, and its sessions hear of it only when the disk has answered',
+    schedule: 'stalled-in-removal-alone',
+  },
+  {
     name: 'clusters-share-a-sighting',
     file: `${register}/io.ts`,
     find: 'return mark === undefined ?',

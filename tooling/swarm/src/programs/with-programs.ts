@@ -42,6 +42,7 @@ const WITH_TICKETS = [
   'early-ends-alone',
   'early-ends',
   'killed-in-removal-alone',
+  'stalled-in-removal-alone',
   'two-clusters',
 ]
 

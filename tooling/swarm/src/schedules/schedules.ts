@@ -68,6 +68,7 @@ import { crashLoops } from './sessions/crash-loops.ts'
 import {
   allCrashInGrace,
   allCrashOnStore,
+  oldestLeaveInGrace,
   recordLostInGrace,
   viewInGrace,
 } from './sessions/grace.ts'
@@ -187,6 +188,7 @@ export const schedules: readonly Schedule[] = [
   allCrashOnStore,
   recordLostInGrace,
   viewInGrace,
+  oldestLeaveInGrace,
   lyingClient,
   crashesTwiceAlone,
   outvotedAlone,

@@ -170,27 +170,50 @@ const withNeighbour = inRounds({
   },
 })
 
-/** A single node dies while its slow disk removes a restored ticket or orphan. */
-const killedInRemoval = inRounds({
-  name: 'killed-in-removal-alone',
-  prepare: (options) => ({ ...restartsAlone.prepare(options), reservations: 'may be lost' }),
-  lengthInLeases: 8,
-  round(stage, node) {
-    const { world, promiseMs } = stage
-    const sizeOf = (record: unknown): number =>
-      orphansIn(record) + (Object(record).saved?.reservations?.length ?? 0)
-    const isRemoving = (): boolean => {
-      const next = world.lastWrites.get(node.name)
-      return next !== undefined && sizeOf(next) < sizeOf(node.disk.record)
-    }
-    if (world.counts.rounds % 2 === 1) {
-      stage.after(6 * promiseMs, () => node.give({ kind: 'leave' }))
-      return
-    }
-    node.disk.setBehaviour({ latency: { kind: 'constant', ms: promiseMs / 4 }, failurePerMille: 0 })
-    stage.atEnd(() => node.disk.setBehaviour(world.options.disk))
-    stage.when(isRemoving, () => stage.after(promiseMs / 5, () => stage.restart(node)))
-  },
-})
+/** A single node restarts, and then has a fault while its slow disk removes a restored ticket or orphan. */
+function inRemoval(name: string, writeInLeases: number, fault: Ending): Schedule {
+  return inRounds({
+    name,
+    prepare(options) {
+      const { mayLose, ...world } = restartsAlone.prepare(options)
+      return {
+        ...world,
+        ...(mayLose && writeInLeases < 1 && { mayLose }),
+        reservations: 'may be lost',
+      }
+    },
+    lengthInLeases: 8,
+    round(stage, node) {
+      const { world, promiseMs } = stage
+      if (world.counts.rounds % 2 === 1) {
+        stage.after(6 * promiseMs, () => node.give({ kind: 'leave' }))
+        return
+      }
+      const latency = { kind: 'constant', ms: writeInLeases * promiseMs } as const
+      node.disk.setBehaviour({ latency, failurePerMille: 0 })
+      stage.atEnd(() => node.disk.setBehaviour(world.options.disk))
+      stage.when(
+        () => isRemoving(world, node),
+        () => fault(stage, node, promiseMs / 5),
+      )
+    },
+  })
+}
 
-export const earlyEnds: readonly Schedule[] = [alone, inCluster, withNeighbour, killedInRemoval]
+function isRemoving(world: World, node: WorldNode): boolean {
+  const sizeOf = (record: unknown): number =>
+    orphansIn(record) + (Object(record).saved?.reservations?.length ?? 0)
+  const next = world.lastWrites.get(node.name)
+  return next !== undefined && sizeOf(next) < sizeOf(node.disk.record)
+}
+
+export const earlyEnds: readonly Schedule[] = [
+  alone,
+  inCluster,
+  withNeighbour,
+  inRemoval('killed-in-removal-alone', 1 / 4, ({ after, restart }, node, inMs) =>
+    after(inMs, () => restart(node)),
+  ),
+  // The write outlasts the node's lease. Only a restart ends the backlog of the disk with the round.
+  inRemoval('stalled-in-removal-alone', 2, ({ atEnd }, node) => atEnd(() => node.crash())),
+]

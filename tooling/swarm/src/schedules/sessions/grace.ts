@@ -70,6 +70,30 @@ export const viewInGrace: Schedule = inRounds({
   },
 })
 
+/**
+ * Three nodes leave, but a crash keeps them from handing over. A second crash begins a grace period, in which the
+ * first node joins again, and the time limit of the three ends.
+ */
+export const oldestLeaveInGrace: Schedule = inRounds({
+  name: 'oldest-leave-in-grace',
+  prepare: (options) => stagedOnStore(withLongGrace(options), 5),
+  lengthInLeases: ROUND,
+  round(stage) {
+    const { promiseMs, random, world } = stage
+    const joiner = random.pick(stage.others())
+    const lost = random.pick(stage.others(joiner))
+    stage.after(promiseMs, () => {
+      joiner.crash()
+      for (const node of stage.others(joiner, lost)) node.give({ kind: 'leave' })
+    })
+    stage.after(4 * promiseMs, () => {
+      for (const { client } of world.workingClients) client.hang(GRACE * promiseMs)
+      lost.crash()
+    })
+    stage.after(6 * promiseMs, () => joiner.start())
+  },
+})
+
 /** The crash comes one lease duration after the start of the round. */
 function crashAll(stage: Stage, awayMs: (node: string) => Millis): void {
   stage.after(stage.promiseMs, () => {

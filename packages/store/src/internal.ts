@@ -7,6 +7,7 @@ import { closeSync, openSync, readSync, statSync } from 'node:fs'
 import { StoreSetupError } from './store.ts'
 
 export { hasRows, type Portable, portable, portableOf, type StoreSpec } from './portable.ts'
+export { isPidFree } from './register/process-ids.ts'
 
 const FILE_BYTES_MAX = 2 ** 20
 

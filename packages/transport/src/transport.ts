@@ -31,7 +31,7 @@ export type PeerRole = 'peer' | 'client'
 export interface PeerIdentity {
   /** The cluster's name: 1 to 64 characters of `a-z A-Z 0-9 . _ -`. A channel never joins two clusters. */
   readonly cluster: string
-  /** The name of the node. A client gives itself a name, such as `client-` and 16 random hexadecimal digits. */
+  /** The name of the node. A client gives itself a name, which need not be unique. */
   readonly node: NodeName
   readonly incarnation: Incarnation
   readonly role: PeerRole

@@ -17,8 +17,8 @@ const others = ['desk-2', 'desk-3', 'desk-4', 'desk-5', 'desk-6'].flatMap((name)
 )
 
 const starts: readonly Event[] = [
-  { kind: 'started', at: 0, client: 'c1', isLocal: true, outliveMs: 0 },
-  { kind: 'started', at: 0, client: 'c2', isLocal: false, outliveMs: 10_000 },
+  { kind: 'started', at: 0, client: 'c1', isLocal: true, hasLoopback: true },
+  { kind: 'started', at: 0, client: 'c2', isLocal: false, hasLoopback: false },
 ]
 const atHome = calm.map((event) =>
   event.kind === 'granted' ? { ...event, isAtHome: true } : event,
@@ -54,15 +54,15 @@ describe('the outcome of a run', () => {
 
   test('tells how many clients were of which kind', () => {
     expect(formatOutcome(judgeRun(history, [kill], undefined))).toContain(
-      '1 local clients (outliveMs 0, 201 grants over loopback), 1 remote clients',
+      '1 local clients (201 grants over loopback), 1 remote clients',
     )
   })
 
   test('is red when a local client was not really one, or never used its own node', () => {
-    const odd: Event = { kind: 'started', at: 0, client: 'c3', isLocal: true, outliveMs: 10_000 }
+    const odd: Event = { kind: 'started', at: 0, client: 'c3', isLocal: true, hasLoopback: false }
     expect(judgeRun([...history, odd], [kill], undefined)).toMatchObject({
       isGreen: false,
-      error: 'the local client c3 had outliveMs 10000',
+      error: 'the local client c3 was not on loopback',
     })
     expect(judgeRun([...starts, ...calm, ...others], [kill], undefined)).toMatchObject({
       isGreen: false,

@@ -10,7 +10,7 @@ import {
   TITLES,
 } from '../src/run/trial-rounds.ts'
 
-const seen: Observation = { outliveMs: 0, node: 'n2', isLost: false, failures: [] }
+const seen: Observation = { hasLoopback: true, node: 'n2', isLost: false, failures: [] }
 
 function round(waiter: Partial<Observation>): Round {
   const holder = { ...seen, grantedAt: 0, trustedUntil: 70_000 }

@@ -2,10 +2,12 @@
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { type OwnCall, offerIn, refusalOf } from '@holdfast/session/internal'
 import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
+import { isPidFree } from '@holdfast/store/internal'
 import type { Channel } from '@holdfast/transport'
 import { setTimeout } from '@holdfast/transport/timers'
 import { FlushScheduler } from './flush-scheduler.ts'
 import { type Pausable, pausable } from './pausable.ts'
+import { type ProcessTable, type ReportEnd, watchProcess } from './proof-of-death.ts'
 import type { ClientDispatcher } from './session-dispatcher.ts'
 import { type SessionLifecycleEvent, SessionWatch } from './session-watch.ts'
 import { type Reader, SlowReaders, type UnreadLimits } from './slow-readers.ts'
@@ -40,6 +42,11 @@ export interface GatewayOptions {
 
 /** How long the client may take to close a channel after the end of its session, in ms. */
 const CLOSING_MS = 1_000
+
+const PROCESSES: ProcessTable = {
+  isPidFree,
+  after: (delayMs, action) => void setTimeout(action, delayMs).unref(),
+}
 
 /** Turns channels of clients into sessions of the node. */
 export interface Gateway {
@@ -89,6 +96,7 @@ class ClientChannel implements Reader {
   readonly #reader: ReturnType<typeof createCallReader>
   readonly #gateway: GatewayCallbacks
   readonly #watch: SessionWatch
+  readonly #reportEnd: ReportEnd
   readonly #flushScheduler = new FlushScheduler(() => this.#flush())
   #events: SessionEvent[] = []
   #unansweredCalls = 0
@@ -105,6 +113,7 @@ class ClientChannel implements Reader {
     this.#options = options
     this.#gateway = gateway
     this.#watch = new SessionWatch(channel, options.onSession)
+    this.#reportEnd = watchProcess(this.#client, PROCESSES)
     const wire = { frameBytesMax, peer: this.#peer }
     this.#writer = createEventWriter(wire)
     this.#reader = createCallReader(wire)
@@ -231,10 +240,9 @@ class ClientChannel implements Reader {
     this.#end(reason)
   }
 
-  /** The client closed the channel, so it has ended or has given up its session. */
   #onClose(reason: string): void {
     if (this.#ended) return
-    this.#options.dispatcher.gone(this.#session)
+    this.#reportEnd((isDead) => this.#options.dispatcher.gone(this.#session, isDead))
     this.#watch.onEnd('gone', reason)
     this.#ended = true
     this.#gateway.onEnd()

@@ -23,8 +23,8 @@ export interface SessionDispatcher {
   open(program: SessionLabel, onEvents: OnEvents, flowControl?: FlowControl): SessionNumber
   /** If the node can answer at once, `onAnswer` gets that event instead of `onEvents`, before this returns. */
   call(session: SessionNumber, call: SessionCall, onAnswer?: OnAnswer): void
-  /** The client has certainly exited, or knows that its session has ended. Its locks can be freed now. */
-  gone(session: SessionNumber): void
+  /** The connection has ended: see the input `session-gone`. A proof of death may follow in a second call. */
+  gone(session: SessionNumber, isDead: boolean): void
   /**
    * The connection is closed, but the session lease may still be valid. The locks are freed when it expires.
    */
@@ -90,8 +90,9 @@ export function createSessionDispatcher(
       if (answer !== undefined) onAnswer?.(answer)
       else if (!put({ kind: 'session-call', session, call })) program.flowControl?.pause()
     },
-    gone(session) {
-      if (programs.delete(session)) put({ kind: 'session-gone', session })
+    gone(session, isDead) {
+      if (programs.delete(session) || (isDead && !isClosed))
+        put({ kind: 'session-gone', session, isDead })
     },
     abandon(session) {
       const program = programs.get(session)

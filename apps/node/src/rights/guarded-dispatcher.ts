@@ -182,9 +182,9 @@ export class GuardedDispatcher implements ClientDispatcher, RestrictedSession, V
     this.#guard.put({ kind: 'locks-withheld', session: this.#session, locks, detail })
   }
 
-  gone(): void {
+  gone(_: SessionNumber, isDead: boolean): void {
     this.#leave()
-    this.#guard.dispatcher.gone(this.#session)
+    this.#guard.dispatcher.gone(this.#session, isDead)
   }
 
   abandon(): void {
@@ -264,7 +264,7 @@ export class GuardedDispatcher implements ClientDispatcher, RestrictedSession, V
     const onEvents = this.#onEvents
     const client = this.user.name || this.#program.label
     this.#guard.notify({ kind: 'client-turned-away', client, reason: detail })
-    this.gone()
+    this.gone(this.#session, false)
     this.#session = NO_SESSION
     queueMicrotask(() => onEvents?.([{ kind: 'closed', reason: 'refused', detail }]))
   }

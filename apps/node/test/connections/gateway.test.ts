@@ -89,18 +89,6 @@ test('a session is told when it opens and when it ends, with its client and wher
   ])
 })
 
-test('a client that closes its connection keeps nothing', async () => {
-  await using other = await connect(node.address, { token })
-  const client = await rawClient()
-  client.say(request(1))
-  await client.until('completion')
-  client.say({ kind: 'ping', call: 2, sent: 0 })
-  await client.until('pong')
-  client.channel.close()
-  await using lock = await other.lockspace('a').acquire('b')
-  expect(lock.held).toBe(true)
-})
-
 test('a session that says nothing for its lease is ended', async () => {
   await start(200)
   const client = await rawClient()

@@ -21,7 +21,7 @@ function dispatcherWith(room = true): {
 test('numbers of sessions rise and are never used again', () => {
   const { dispatcher } = dispatcherWith()
   const first = dispatcher.open({ label: 'a' }, () => undefined)
-  dispatcher.gone(first)
+  dispatcher.gone(first, true)
   expect(dispatcher.open({ label: 'b' }, () => undefined)).toBeGreaterThan(first)
 })
 
@@ -29,8 +29,8 @@ test('a session that is gone is told to the machine once, and hears nothing more
   const { dispatcher, inputs } = dispatcherWith()
   const heard: SessionEvent[] = []
   const session = dispatcher.open({ label: 'a' }, (events) => heard.push(...events))
-  dispatcher.gone(session)
-  dispatcher.gone(session)
+  dispatcher.gone(session, false)
+  dispatcher.gone(session, false)
   dispatcher.deliver(session, [{ kind: 'closed', reason: 'asked' }])
   expect(inputs.map(({ kind }) => kind)).toEqual(['session-opened', 'session-gone'])
   expect(heard).toEqual([])

@@ -38,6 +38,7 @@ test('an owner does not deadlock with its request from a lost session', async ()
   links[0].isCut = true
   links[0].onClose('partitioned')
   expect(await cycle.promise).toMatch(/y wants in EX before it.*x wants in EX before it/)
+  links[0].port.send({ kind: 'close', call: 0 })
   links[0].port.close('the node notices')
   await held.unlock()
   await (await second).unlock()

@@ -32,7 +32,8 @@ function handOnMs({ timing, how, outliveMs, phase, latencyMs = 1 }: Stop): numbe
     cluster.ping('n3', holder)
     const last = cluster.heard('n3', holder).at(-1)
     if (last?.kind === 'pong') trustedUntil = Math.max(trustedUntil, last.sent + last.authorityMs)
-    if (last?.kind === 'closed') cluster.give('n3', { kind: 'session-gone', session: holder })
+    if (last?.kind === 'closed')
+      cluster.give('n3', { kind: 'session-gone', session: holder, isDead: outliveMs === 0 })
   }
   cluster.run((2 + phase) * timing.heartbeatMs)
   live()

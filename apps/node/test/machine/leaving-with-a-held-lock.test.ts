@@ -52,7 +52,7 @@ test('a holder that closes its connection when its session was ended makes room 
   const { cluster, holder, grantMs } = heldOnOne()
   cluster.give('n1', { kind: 'leave' })
   pingUntilClosed(cluster, holder)
-  cluster.give('n1', { kind: 'session-gone', session: holder })
+  cluster.give('n1', { kind: 'session-gone', session: holder, isDead: true })
   expect(grantMs()).toBeLessThan(20)
   cluster.untilStopped('n1', 1_000)
 })

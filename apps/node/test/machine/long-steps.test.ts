@@ -117,7 +117,7 @@ describe('during a long step of recovery', () => {
     beginStep(cluster)
     cluster.ping('n1', session)
     cluster.call('n1', session, { kind: 'give-up', locks: [1] })
-    cluster.give('n1', { kind: 'session-gone', session })
+    cluster.give('n1', { kind: 'session-gone', session, isDead: false })
     finishStep(cluster)
     expect(cluster.machine('n1').engine.subtreeOf(session, 1)).toEqual([1, 2])
   })

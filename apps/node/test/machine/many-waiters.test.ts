@@ -38,7 +38,7 @@ function crowd(count: number, mode: 'PR' | 'EX') {
 
 test('the requests of a dead program are not granted one after the other', () => {
   const { cluster, waiter, unlock } = crowd(5_000, 'EX')
-  cluster.give('n2', { kind: 'session-gone', session: waiter })
+  cluster.give('n2', { kind: 'session-gone', session: waiter, isDead: true })
   cluster.run(3)
   unlock()
   cluster.runUntil(() => cluster.machine('n2').engine.lockCount === 0)
@@ -51,7 +51,7 @@ test('the requests of a dead program are not granted one after the other', () =>
 test('the calls of others do not wait for the end of a long clean-up', () => {
   const { cluster, waiter } = crowd(60_000, 'EX')
   cluster.latencyMs = 5
-  cluster.give('n2', { kind: 'session-gone', session: waiter })
+  cluster.give('n2', { kind: 'session-gone', session: waiter, isDead: true })
   cluster.run(20)
   cluster.take('n2', cluster.session('n2'), 1, 'other')
   expect(cluster.machine('n2').engine.lockCount).toBeGreaterThan(30_000)

@@ -103,7 +103,7 @@ describe('an operator who takes', () => {
       detail: 'by alice: it hangs',
     })
     expect(cluster.completion('n2', operator, next)).toBeUndefined()
-    cluster.give('n1', { kind: 'session-gone', session: owner })
+    cluster.give('n1', { kind: 'session-gone', session: owner, isDead: true })
     cluster.run(50)
     expect(cluster.completion('n2', operator, next)?.outcome).toBe('granted')
   })
@@ -119,7 +119,7 @@ describe('an operator who takes', () => {
     const next = cluster.request('n2', operator, 1, 'payroll')
     answer(cluster.call('n2', operator, { kind: 'revoke', target: `n1/${owner}` }))
     if (confirms) cluster.call('n1', owner, { kind: 'close' })
-    cluster.give('n1', { kind: 'session-gone', session: owner })
+    cluster.give('n1', { kind: 'session-gone', session: owner, isDead: false })
     expect(answer(next) !== undefined).toBe(confirms)
     cluster.run(freeAfterMs)
     expect(answer(next)).toMatchObject({ outcome: 'granted' })
@@ -132,7 +132,7 @@ describe('an operator who takes', () => {
     const pingedAt = cluster.now
     const next = cluster.request('n2', operator, 1, 'payroll')
     answer(cluster.call('n2', operator, { kind: 'revoke', target: `n1/${owner}` }))
-    cluster.give('n1', { kind: 'session-gone', session: owner })
+    cluster.give('n1', { kind: 'session-gone', session: owner, isDead: false })
     cluster.runUntil(() => cluster.completion('n2', operator, next) !== undefined)
     expect(cluster.now - pingedAt).toBeGreaterThanOrEqual(2_000)
   })

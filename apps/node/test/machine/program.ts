@@ -161,7 +161,7 @@ export class Program {
   }
 
   #hangUp(connection: number): void {
-    this.#give(connection, 'session-gone')
+    this.#give(connection, 'session-gone', { isDead: false })
     this.#lines.delete(connection)
   }
 

@@ -122,7 +122,7 @@ test.each(['stays', 'breaks while the disk writes'])(
     beginToSave(cluster)
     holder.isFrozen = true
     const pong = cluster.answer('n1', session, cluster.ping('n1', session))
-    if (fate !== 'stays') cluster.give('n1', { kind: 'session-gone', session })
+    if (fate !== 'stays') cluster.give('n1', { kind: 'session-gone', session, isDead: false })
     expect(pong?.authorityMs).toBeGreaterThan(1_000)
     expect(cluster.untilStopped('n1') + 100).toBeGreaterThanOrEqual(pong?.authorityMs)
   },

@@ -20,14 +20,18 @@ function losses({ nodes }: MachineCluster) {
   return facts.filter(({ kind }) => kind === 'locks-lost')
 }
 
-test('on the same machine the end of the connection is the end of the program', () => {
-  const { cluster, holder, isGivenOn } = held('n2', 0)
+test('a proof of death frees the lock at once, also after the end of the connection', () => {
+  const { cluster, holder, isGivenOn } = held('n2', 10_000)
+  const { session } = holder.at
   holder.isFrozen = true
   holder.cut()
+  cluster.run(500)
+  expect(isGivenOn()).toBe(false)
+  cluster.give('n1', { kind: 'session-gone', session, isDead: true })
   expect(cluster.runUntil(isGivenOn)).toBeLessThan(30)
 })
 
-test('elsewhere the lock is kept for as long as its program may trust it', () => {
+test('without one the lock is kept for as long as its program may trust it', () => {
   const { cluster, holder, isGivenOn } = held('n2', 1_000)
   holder.call({ kind: 'ping', sent: 0 })
   holder.isFrozen = true

@@ -4,8 +4,9 @@ import { randomBytes, randomInt } from 'node:crypto'
 import type { Millis } from '@holdfast/primitives'
 import { isError, isNodeName, optionNames, plainOptions } from '@holdfast/primitives/internal'
 import type { SessionPort } from '@holdfast/session/internal'
-import { type Channel, TransportError } from '@holdfast/transport'
+import { TransportError } from '@holdfast/transport'
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
+import { ownProcessName } from '@holdfast/transport/internal/sockets'
 import { delay, performance } from '@holdfast/transport/timers'
 import { tcpTransport } from '@holdfast/transport-tcp'
 import { webSocketTransport } from '@holdfast/transport-ws'
@@ -44,14 +45,12 @@ export interface DialOptions {
    */
   readonly patienceMs?: Millis
   /**
-   * How long this program's locks survive a broken connection, in ms, so
-   * that the session can fail over. Default 10,000, and 0 on loopback without a tunnel or a proxy.
+   * How long this program's locks survive a broken connection, in ms, also if the program has died. It caps the
+   * session lease, and so lowers the session timeout. Values below 100 count as not given.
    *
-   * Locks never outlive the session timeout, which a value above 0 also lowers. A node cannot distinguish a
-   * broken connection from a killed program, so a killed program blocks others for that long, too. With 0 the
-   * node frees the locks when the connection closes, as soon as it knows that the session has not failed
-   * over. After `lock.backUp()` on a single-node cluster the lease lasts up to 10 s, unless this is below
-   * 10,000. With `mayBlockMs`, 0 counts as 10,000: the connection's thread could end without the program.
+   * By default the locks stay until the session lease expires, so that the session can fail over. But a node on
+   * loopback frees them at once when it sees that this process has ended. Give a value if other processes rely on
+   * the locks.
    */
   readonly outliveMs?: Millis
 }
@@ -60,7 +59,7 @@ const RETRY_BUDGET_MS = 5_000
 export const OUTLIVE_MS = 10_000
 /**
  * `outliveMs` caps the session lease, and a lease shorter than this would be unusable. Smaller values count
- * as 0.
+ * as not given.
  */
 export const OUTLIVE_MS_MIN = 100
 
@@ -263,8 +262,9 @@ async function dialOne(
     )
   }
   const incarnation = randomBytes(8).toString('hex')
+  const { name = `client-${incarnation}`, sentMs } = lifetimeOf(address, outliveMs)
   const transport = (/^ws/i.test(address) ? webSocketTransport : tcpTransport)({
-    identity: { cluster, node: `client-${incarnation}`, incarnation, role: 'client' },
+    identity: { cluster, node: name, incarnation, role: 'client' },
     tokens: { client: token },
     ...(tls === undefined ? {} : { tls }),
   })
@@ -273,11 +273,7 @@ async function dialOne(
       () => transport.dial({ address }, { ...(signal && { signal }) }),
       signal,
     )
-    const mayBreak = !endsWithProgram(address, channel)
-    const usualMs = mayBreak ? OUTLIVE_MS : 0
-    // Infinity cannot be sent.
-    const askedMs = Math.min(outliveMs ?? usualMs, Number.MAX_SAFE_INTEGER)
-    const sentMs = askedMs < OUTLIVE_MS_MIN ? 0 : askedMs
+    const mayBreak = !(channel.isDirect === true && isLocalAddress(address))
     return { ...createChannelPort(channel, SHARED_FRAME_BYTES, sentMs), mayBreak, address }
   } catch (error) {
     await transport.close()
@@ -285,6 +281,19 @@ async function dialOne(
     if (!TransportError.is(error)) throw error
     return attemptOf(error, address, dialing)
   }
+}
+
+interface Lifetime {
+  /** A node frees the locks early only if this name lets it see that the process has ended. */
+  readonly name?: string | undefined
+  /** Never 0, with which a node of 0.4.0 takes the end of the connection for a death. */
+  readonly sentMs: Millis
+}
+
+function lifetimeOf(address: string, outliveMs: Millis = 0): Lifetime {
+  // Infinity cannot be sent.
+  if (outliveMs >= OUTLIVE_MS_MIN) return { sentMs: Math.min(outliveMs, Number.MAX_SAFE_INTEGER) }
+  return { name: isLocalAddress(address) ? ownProcessName() : undefined, sentMs: OUTLIVE_MS }
 }
 
 function attemptOf(error: TransportError, address: string, dialing: Dialing): ConnectAttempt {
@@ -300,11 +309,6 @@ function attemptOf(error: TransportError, address: string, dialing: Dialing): Co
     detail: error.message + (isGone ? `: ${START}` : adviceOn(error, cluster)),
     mayPass: mayBeOldToken || isGuess || mayPass(error),
   }
-}
-
-/** Only a direct connection on loopback ends with its program. A tunnel may break while both sides live. */
-function endsWithProgram(address: string, { isDirect }: Channel): boolean {
-  return isDirect === true && isLocalAddress(address)
 }
 
 /** System errors that are transient: the node is not up yet, or is full. */

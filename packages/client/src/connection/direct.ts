@@ -30,8 +30,7 @@ export function createBranchDial(
     if (address === undefined) throw new Error(`the program has no direct address of ${node}`)
     const openPort = createPortOpener([address], { ...options, patienceMs: 0 }, dialWithSide)
     const port = await openPort(signal)
-    const { outliveMs = 0, mayBreak = true } = port
-    if (outliveMs === 0 ? !mayBreak : outliveMs >= OUTLIVE_MS_MIN) return port
+    if ((port.outliveMs ?? 0) >= OUTLIVE_MS_MIN) return port
     const reason = 'with this outliveMs, a branch could not fail over'
     port.close(reason)
     throw new Error(reason)

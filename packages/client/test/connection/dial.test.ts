@@ -94,7 +94,7 @@ test.each(['ws://127.0.0.1:9/#part', 'ws://me@127.0.0.1:9', 'http://127.0.0.1:9'
   },
 )
 
-test('a connection through a tunnel may break, whatever `outliveMs` says', async () => {
+test('the client notices a tunnel, and never lets its lease end with the connection', async () => {
   const address = await door().listen()
   const tunnel = createServer((near) => {
     const far = connect(Number(new URL(address).port), '127.0.0.1')
@@ -104,8 +104,8 @@ test('a connection through a tunnel may break, whatever `outliveMs` says', async
   open.push(tunnel)
   await once(tunnel.listen(0, '127.0.0.1'), 'listening')
   const through = `ws://127.0.0.1:${(tunnel.address() as AddressInfo).port}`
-  expect(await dial(through, { outliveMs: 0 })).toMatchObject({ outliveMs: 0, mayBreak: true })
-  expect(await dial(address)).toMatchObject({ outliveMs: 0, mayBreak: false })
+  expect(await dial(through, { outliveMs: 0 })).toMatchObject({ outliveMs: 10_000, mayBreak: true })
+  expect(await dial(address)).toMatchObject({ outliveMs: 10_000, mayBreak: false })
 })
 
 test('a node with TLS: the error names what the client lacks', async () => {

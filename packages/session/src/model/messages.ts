@@ -110,9 +110,8 @@ export type SessionCall =
    * Announces the client's protocol version and its session secret: see `offer.ts`. A session that supports
    * failover receives `attached`.
    *
-   * `outliveMs` is how long the node keeps the locks after the connection has broken, capped by the session
-   * lease. With 0 the lease ends with the connection, and the node frees the locks as soon as it knows that
-   * the session has not failed over.
+   * `outliveMs` caps the session lease, unless it is 0. The node keeps the locks for that lease after the connection
+   * has broken, unless it has a proof of the client's death.
    */
   | {
       readonly kind: 'ticket'

@@ -9,6 +9,7 @@ import type { Host } from '@holdfast/membership/internal'
 import { hasRows } from '../portable.ts'
 import type { Store } from '../store.ts'
 import { ignoringErrors, PrivateDirectory } from './private-directory.ts'
+import { isPidFree } from './process-ids.ts'
 
 const SHARED_MEMORY = '/dev/shm'
 const TMPFS_MAGIC = 0x01021994
@@ -24,6 +25,7 @@ export class SystemHost implements Host {
   readonly place: () => string
   readonly mark: Host['mark']
   readonly tableSupport: Host['tableSupport']
+  readonly isPidFree: Host['isPidFree'] = isPidFree
   readonly uptime: () => number = uptime
   readonly newStamp: () => string = newStamp
   readonly newSecret = (): string => randomBytes(32).toString('base64url')
@@ -48,15 +50,6 @@ export class SystemHost implements Host {
     }
     this.place = (): string => store.place?.() ?? store.description
     this.mark = store.place && ((): string => this.digest(this.place()))
-  }
-
-  isPidFree(pid: number): boolean {
-    try {
-      process.kill(pid, 0)
-      return false
-    } catch (error) {
-      return (error as NodeJS.ErrnoException).code === 'ESRCH'
-    }
   }
 
   listen(name: string): void {

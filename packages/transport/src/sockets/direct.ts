@@ -23,17 +23,22 @@ export function isDirect(socket: Socket, ends: unknown, path?: string): boolean 
   return ends === digestOf(ownNetwork(), localAddress, localPort, remoteAddress, remotePort)
 }
 
-function digestOf(...parts: readonly unknown[]): string {
+export function digestOf(...parts: readonly unknown[]): string {
   // A listener for IPv6 sees an IPv4 address with this prefix.
   return createHash('sha256').update(parts.join(' ').replaceAll('::ffff:', '')).digest('hex')
 }
 
-/** Names the network stack of this process. Only Linux has a name that is certain to be unique. */
 function ownNetwork(): string {
+  return ownNamespace('net') ?? hostname()
+}
+
+/** Only Linux has a name that is certain to be unique. macOS and Windows have one namespace for each machine. */
+export function ownNamespace(kind: 'net' | 'pid'): string | undefined {
+  if (process.platform === 'darwin' || process.platform === 'win32') return hostname()
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')
-    return `${boot} ${readlinkSync('/proc/self/ns/net')}`
+    return `${boot} ${readlinkSync(`/proc/self/ns/${kind}`)}`
   } catch {
-    return hostname()
+    return undefined
   }
 }

@@ -17,6 +17,7 @@ export type {
   Tokens,
 } from './options.ts'
 export { roleOf, SUBPROTOCOLS } from './options.ts'
+export { localPidIn, ownProcessName } from './process-name.ts'
 export { type Answer, answerChallenge, bearer, SCHEME } from './proof.ts'
 export type { Dial, Side, SocketProtocol } from './protocol.ts'
 export { lookupInTurn } from './round-robin-lookup.ts'

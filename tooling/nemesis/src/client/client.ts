@@ -5,7 +5,7 @@ import { openHistoryWriter } from '../history/history-writer.ts'
 import { stepWallClock } from '../processes/wall-clock.ts'
 import { connectStore } from '../store/store-client.ts'
 import type { ClientCommand, ClientSettings } from './client-process.ts'
-import { connectBy, findOutliveMs } from './connection-settings.ts'
+import { connectBy, isOnLoopback } from './connection-settings.ts'
 import { HeldLockRecorder } from './held-lock-recorder.ts'
 import { Sessions } from './sessions.ts'
 import { use } from './use.ts'
@@ -14,8 +14,8 @@ import { names, tasks } from './workload.ts'
 async function main(settings: ClientSettings): Promise<void> {
   const { name: client, home, isDeaf } = settings
   const writeEvent = openHistoryWriter(settings.history)
-  const outliveMs = await findOutliveMs(settings)
-  writeEvent({ kind: 'started', at: now(), client, isLocal: home !== undefined, outliveMs })
+  const hasLoopback = await isOnLoopback(settings)
+  writeEvent({ kind: 'started', at: now(), client, isLocal: home !== undefined, hasLoopback })
   const sessions = new Sessions(settings, await connectBy(settings))
   const over = new AbortController()
   const context = {

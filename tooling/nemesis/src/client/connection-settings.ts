@@ -17,14 +17,14 @@ export function connectBy(
   return connect(settings.addresses, { ...optionsOf(settings), ...more })
 }
 
-/** Dials the first address as `connectBy` does, and returns the `outliveMs` that the library has chosen. */
-export async function findOutliveMs(settings: ConnectionSettings): Promise<number | undefined> {
+/** Dials the first address as `connectBy` does, and returns whether the library has found the node on its own host. */
+export async function isOnLoopback(settings: ConnectionSettings): Promise<boolean> {
   const port = await createPortOpener(
     settings.addresses.slice(0, 1),
     optionsOf(settings),
   )(undefined)
   port.close('the address was only tried out')
-  return port.outliveMs
+  return port.mayBreak === false
 }
 
 function optionsOf({ name, token, certificate }: ConnectionSettings): ConnectOptions {

@@ -34,7 +34,7 @@ export interface ClientLocation {
   readonly home?: string
 }
 
-/** A local client knows its own node only by loopback. So each of its sessions at that node has `outliveMs` 0. */
+/** A local client knows its own node only by loopback. */
 export function locationOf(placement: Placement, members: readonly Member[]): ClientLocation {
   const [first, ...rest] = [...members.slice(placement.node), ...members.slice(0, placement.node)]
   if (first === undefined) throw new Error('the cluster has no nodes')

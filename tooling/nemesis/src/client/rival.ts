@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster, Lock } from '@holdfast/client'
 import { now } from '../history/event.ts'
 import { LOCKSPACE } from '../processes/access-file.ts'
-import { type ConnectionSettings, connectBy, findOutliveMs } from './connection-settings.ts'
+import { type ConnectionSettings, connectBy, isOnLoopback } from './connection-settings.ts'
 
 export type RivalCommand =
   /** Opens a new session and asks for the lock in EX. Does not wait for the grant. */
@@ -16,7 +16,7 @@ export type RivalCommand =
 
 /** What the program has seen in this round. Times are by the shared clock. */
 export interface Observation {
-  readonly outliveMs: number | undefined
+  readonly hasLoopback: boolean
   readonly node: string | undefined
   /** The answer to `queue`: how many locks and requests the node of the session masters. */
   readonly mastered?: number
@@ -40,9 +40,9 @@ class Attempt {
   #lock: Lock | undefined
   #isClosed = false
 
-  constructor(cluster: Cluster, outliveMs: number | undefined) {
+  constructor(cluster: Cluster, hasLoopback: boolean) {
     this.#cluster = cluster
-    this.#seen = { outliveMs, isLost: false }
+    this.#seen = { hasLoopback, isLost: false }
   }
 
   async want(name: string): Promise<void> {
@@ -91,11 +91,11 @@ class Attempt {
 }
 
 async function main(settings: ConnectionSettings): Promise<void> {
-  const outliveMs = await findOutliveMs(settings)
+  const hasLoopback = await isOnLoopback(settings)
   let attempt: Attempt | undefined
   const handleCommand = async (command: RivalCommand): Promise<void> => {
     if (command.kind === 'want') {
-      attempt = new Attempt(await connectBy(settings), outliveMs)
+      attempt = new Attempt(await connectBy(settings), hasLoopback)
       void attempt.want(command.lock)
     }
     process.send?.((await attempt?.handleCommand(command)) ?? {})

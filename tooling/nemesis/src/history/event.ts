@@ -37,8 +37,8 @@ interface StartEvent {
   readonly client: string
   /** True on the machine of a node. */
   readonly isLocal: boolean
-  /** What the client library has chosen for that address. */
-  readonly outliveMs: number | undefined
+  /** True if the client library has found a direct connection on loopback at its first address. */
+  readonly hasLoopback: boolean
 }
 
 /** A write that reached the store outside of the cluster. */

@@ -2,9 +2,9 @@ import type { Event } from '../history/event.ts'
 
 /** The client programs of a run, by kind. A program that replaces another one counts, too. */
 export interface ClientCoverage {
-  /** Programs on the machine of a node, for which the library has chosen `outliveMs` 0. */
+  /** Programs on the machine of a node, which reach it over loopback. */
   readonly local: number
-  /** Programs on a host of their own, for which it has chosen more. */
+  /** Programs on a host of their own. */
   readonly remote: number
   /** The grants that local programs got from their own node, over loopback. */
   readonly loopbackGrants: number
@@ -17,11 +17,10 @@ type Started = Extract<Event, { readonly kind: 'started' }>
 const startsOf = (history: readonly Event[]): readonly Started[] =>
   history.filter((event) => event.kind === 'started')
 
-const hasExpectedOutlive = ({ isLocal, outliveMs }: Started): boolean =>
-  isLocal ? outliveMs === 0 : (outliveMs ?? 0) > 0
+const isAsPlaced = ({ isLocal, hasLoopback }: Started): boolean => isLocal === hasLoopback
 
 export function countClients(history: readonly Event[]): ClientCoverage {
-  const starts = startsOf(history).filter(hasExpectedOutlive)
+  const starts = startsOf(history).filter(isAsPlaced)
   const local = starts.filter(({ isLocal }) => isLocal).length
   const grants = history.filter((event) => event.kind === 'granted')
   const loopbackGrants = grants.filter(({ isAtHome }) => isAtHome).length
@@ -31,9 +30,9 @@ export function countClients(history: readonly Event[]): ClientCoverage {
 
 /** Returns why the run has not tested each kind of client, or `undefined`. */
 export function findMissingKind(history: readonly Event[]): string | undefined {
-  const odd = startsOf(history).find((start) => !hasExpectedOutlive(start))
+  const odd = startsOf(history).find((start) => !isAsPlaced(start))
   if (odd !== undefined) {
-    return `the ${odd.isLocal ? 'local' : 'remote'} client ${odd.client} had outliveMs ${odd.outliveMs}`
+    return `the ${odd.isLocal ? 'local' : 'remote'} client ${odd.client} was ${odd.isLocal ? 'not ' : ''}on loopback`
   }
   const { remote, loopbackGrants, branchGrants } = countClients(history)
   if (loopbackGrants === 0) return 'no lock was granted over loopback'

@@ -17,7 +17,7 @@ export function formatOutcome(outcome: Outcome): string {
     ...shown,
     ...(more > 0 ? [`and ${more} more`] : []),
     ...(error === undefined ? [] : [`red, because ${error}`]),
-    `${clients.local} local clients (outliveMs 0, ${clients.loopbackGrants} grants over loopback), ${clients.remote} remote clients`,
+    `${clients.local} local clients (${clients.loopbackGrants} grants over loopback), ${clients.remote} remote clients`,
     `${clients.branchGrants} grants on branches`,
     `${rows.length} faults, ${outcome.grants} grants, ${outcome.failedCalls} failed calls, ${violations.length} violations`,
   ].join('\n')

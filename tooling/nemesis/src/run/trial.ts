@@ -82,7 +82,7 @@ async function play(scene: Scene, index: number): Promise<Round> {
   return { number: index + 1, moment, cutAt, lostFrames, holder: held, waiter: waited }
 }
 
-/** Lets the holder take the lock and the waiter ask for it, and proves that both are at n1 with `outliveMs` 0. */
+/** Lets the holder take the lock and the waiter ask for it, and proves that both are at n1 over loopback. */
 async function lineUp({ n1, holder, waiter }: Scene, lock: string): Promise<void> {
   await ask(holder, { kind: 'want', lock })
   prove(await pollUntil(() => isGranted(holder), POLL_MS.program), 'the holder got no lock')
@@ -92,9 +92,9 @@ async function lineUp({ n1, holder, waiter }: Scene, lock: string): Promise<void
     (await ask(waiter, { kind: 'queue' })).mastered === 2
   prove(await pollUntil(isQueued, POLL_MS.program), `${n1.name} does not master both requests`)
   for (const rival of [holder, waiter]) {
-    const { node, outliveMs, isLost } = await ask(rival, { kind: 'look' })
+    const { node, hasLoopback, isLost } = await ask(rival, { kind: 'look' })
     prove(node === n1.name, `the ${rival.name} was at ${node} before the cut`)
-    prove(outliveMs === 0, `the ${rival.name} had outliveMs ${outliveMs}`)
+    prove(hasLoopback, `the ${rival.name} was not on loopback`)
     prove(!isLost, `the ${rival.name} lost its lock before the cut`)
   }
 }

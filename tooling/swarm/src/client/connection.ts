@@ -1,3 +1,4 @@
+import { type ReportEnd, watchProcess } from '@holdfast/node/internal/death'
 import type { Instant } from '@holdfast/primitives'
 import type { Random } from '@holdfast/primitives/internal'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
@@ -14,6 +15,8 @@ export interface ConnectionEvents {
   onStopped?(): void
   /** The other end is gone, and the network reported it. */
   onCut(): void
+  /** For a client on the node's machine: its name in the hello, and whether its process has ended. */
+  readonly process?: { readonly name: string; isDead(): boolean } | undefined
 }
 
 /**
@@ -88,6 +91,7 @@ export function createConnection(setup: ConnectionSetup, events: ConnectionEvent
       else otherwise?.()
     })
   }
+  const reportEnd = watchClient(setup, events)
   const connection: Connection = {
     node: node.name,
     incarnation,
@@ -103,7 +107,7 @@ export function createConnection(setup: ConnectionSetup, events: ConnectionEvent
       open = false
       if (notifyAfterMs === undefined) return
       toNode = Math.max(toNode, now() + notifyAfterMs)
-      give({ kind: 'session-gone', session })
+      reportEnd((isDead) => give({ kind: 'session-gone', session, isDead }))
     },
     deliver: end.deliver,
     lose(notifyAfterMs) {
@@ -129,4 +133,12 @@ export function createConnection(setup: ConnectionSetup, events: ConnectionEvent
   // The process that the client dialled is gone already.
   give({ kind: 'session-opened', session, label }, () => connection.lose(0))
   return connection
+}
+
+/** The gateway's own rule decides what the end of a connection proves. */
+function watchClient({ now, at }: ConnectionSetup, { process }: ConnectionEvents): ReportEnd {
+  return watchProcess(process?.name ?? '', {
+    isPidFree: () => process?.isDead() === true,
+    after: (delayMs, action) => at(now() + delayMs, action),
+  })
 }

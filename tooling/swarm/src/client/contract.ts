@@ -69,7 +69,10 @@ export interface ClientSetup {
   readonly clockRate: number
   readonly clockOffsetMs: Millis
   readonly limits: ClientLimits
-  /** How long the locks survive a broken connection. `undefined`: the client's sessions cannot fail over. */
+  /**
+   * As the option of `connect`. With 0 the client runs beside its nodes, which see its death. So does one with
+   * `undefined`, whose sessions cannot fail over.
+   */
   readonly outliveMs?: Millis | undefined
   /** True when a separate thread owns the connections, so that the program may block. */
   readonly hasThread: boolean

@@ -33,6 +33,8 @@ export class ClientProcess {
   readonly #guard: ClockGuard
   /** The sum of all clock jumps that the clock guard has reported. */
   lostMs: Millis = 0
+  /** Changes with each restart. */
+  pid = 1
 
   constructor(setup: ProcessSetup) {
     this.#setup = setup
@@ -92,6 +94,7 @@ export class ClientProcess {
 
   /** The process dies, and a new one starts on the same machine. */
   restart(): void {
+    this.pid += 1
     this.#stopsUntil = 0
     this.#allStopUntil = 0
     this.#waiting = []

@@ -8,11 +8,14 @@ import type {
   Connection as Terms,
 } from '@holdfast/session/internal'
 import { drawExponential } from '@holdfast/simulator'
+import { ownProcessName } from '@holdfast/transport/internal/sockets'
 import { MoveChecker } from '../checkers/moves.ts'
 import type { Connection } from './connection.ts'
 import type { ClientSetup } from './contract.ts'
 import type { ClientProcess } from './process.ts'
 import { openSide } from './side-connection.ts'
+
+const LOCAL_NAME = ownProcessName() ?? ''
 
 export interface SessionTransportSetup extends ClientSetup {
   readonly process: ClientProcess
@@ -74,14 +77,13 @@ export class SessionTransport {
     if (this.connection !== undefined) this.#setup.onRoute(this.connection)
   }
 
-  /** A connection with `outliveMs` 0 stays within one machine. */
   #parameters(connection: number): Terms {
-    const { outliveMs = 0 } = this.#setup
-    return { connection, outliveMs, mayBreak: outliveMs > 0 }
+    return { connection, outliveMs: this.#setup.outliveMs || 10_000, mayBreak: true }
   }
 
   #connect(): number {
-    const { name, life, connect, outliveMs, onExpired } = this.#setup
+    const { name, life, connect, outliveMs, connectionMs, onExpired, process } = this.#setup
+    const { pid } = process
     this.#lastConnection += 1
     const number = this.#lastConnection
     const connection = connect(`${name}.${life}`, {
@@ -90,9 +92,11 @@ export class SessionTransport {
       onStopped: () => this.connection === connection && this.#setup.onStopped(),
       onCut: () =>
         this.hear({ kind: 'disconnected', connection: number, reason: 'cut', isOwn: false }),
+      process: outliveMs ? undefined : { name: LOCAL_NAME, isDead: () => process.pid !== pid },
     })
     if (connection !== undefined) this.#connections.set(number, connection)
-    if (outliveMs !== undefined && outliveMs > 0) this.#cutLater(number)
+    // Local connections are reset only in worlds that ask for broken connections.
+    if (outliveMs || (outliveMs === 0 && connectionMs !== undefined)) this.#cutLater(number)
     return number
   }
 
@@ -173,16 +177,15 @@ export class SessionTransport {
   }
 
   #send(connection: number, call: SessionCall): void {
-    const { process, random, onMoved, outliveMs, limits } = this.#setup
+    const { process, random, onMoved } = this.#setup
     const write = (): void => this.#connections.get(connection)?.call(call)
     if (this.delaysPings && call.kind === 'ping') process.whenRunning(write)
     else write()
     if (call.kind !== 'confirm' || this.isClosing) return
     this.moves.onConfirm(connection, call, process.now())
     // A careless client may close its previous connection, whether or not that node knows of the
-    // failover. One with an extension relies on that connection (T5).
-    const mayHangUp = outliveMs !== 0 || !limits.sessionTimeoutMs
-    if (random.chance(1, 2) && mayHangUp) this.#hangUp(this.#route)
+    // failover.
+    if (random.chance(1, 2)) this.#hangUp(this.#route)
     this.#takeRoute(connection)
     this.isMoving = true
     onMoved()

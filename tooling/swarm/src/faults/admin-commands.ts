@@ -24,7 +24,7 @@ export function callAsOperator(node: WorldNode, session: number, call: SessionCa
   if (node.state !== 'running') return
   node.give({ kind: 'session-opened', session, label: 'operator' })
   node.give({ kind: 'session-call', session, call })
-  node.give({ kind: 'session-gone', session })
+  node.give({ kind: 'session-gone', session, isDead: true })
 }
 
 export function changeTiming(world: World, random: Random, timing: MembershipTiming): void {

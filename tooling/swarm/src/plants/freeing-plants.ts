@@ -37,8 +37,8 @@ export const freeingPlants: readonly Bug[] = [
   {
     name: 'roll-call-before-promise-ends',
     file: lifetimes,
-    find: 'outlives ? this.#leases.until(session) : now',
-    replace: 'now',
+    find: 'end(session)) this.#freeAt(session, this.#leases.until(session) ?? now)',
+    replace: 'end(session)) this.#freeAt(session, now)',
     note: 'a node calls the roll when a connection ends, and the client has not attached elsewhere yet',
     schedule: 'operator-revokes',
   },
@@ -167,9 +167,17 @@ export const freeingPlants: readonly Bug[] = [
   {
     name: 'every-broken-connection-frees',
     file: lifetimes,
-    find: 'this.#sessions.get(session)?.outliveMs !== 0',
-    replace: '!this.#sessions.has(session)',
+    find: 'if (isDead) this.#endedSessions',
+    replace: 'this.#endedSessions',
     note: 'a node frees the locks of a broken connection while their client trusts them',
+    schedule: 'broken-moves',
+  },
+  {
+    name: 'local-reset-counts-as-death',
+    file: 'apps/node/src/gateway/proof-of-death.ts',
+    find: 'const isDead = isPidFree(pid)',
+    replace: 'const isDead = true',
+    note: 'a node frees the locks of a live program on its machine, whose connection was reset',
     schedule: 'broken-moves',
   },
   {

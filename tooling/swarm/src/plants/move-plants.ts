@@ -80,11 +80,10 @@ export const movePlants: readonly Bug[] = [
   {
     name: 'hang-up-frees-a-route',
     file: 'apps/node/src/machine/sessions/lifetimes.ts',
-    find: 'const until = outlives ? this.#leases.until(session) : now',
-    replace: `    const until = outlives ? this.#leases.until(session) : now
-    const route = this.#context.routes.table.get(session)
-    if (route !== undefined && !outlives) route.isGivenUp = true
-`,
+    find: 'if (isDead) this.#endedSessions.confirm(session)',
+    replace: `const route = this.#context.routes.table.get(session)
+    if (route !== undefined) route.isGivenUp = true
+    this.#endedSessions.confirm(session)`,
     note: 'a node that is left behind takes the end of a connection for the end of a program that has moved',
     schedule: 'node-left-behind',
   },

@@ -28,13 +28,14 @@ export function cutConnections(world: World, sockets: Sockets, until: Instant): 
     simulation.after(gapMs + drawExponential(random, connectionMs), () => {
       if (simulation.now >= until) return
       cutLater()
-      const remote = [...sockets.open].filter(({ isDirect }) => !isDirect)
-      if (remote.length === 0) return
-      const socket = random.pick(remote)
+      // A local connection is reset, as by `ss -K`.
+      const open = [...sockets.open]
+      if (open.length === 0) return
+      const socket = random.pick(open)
       simulation.trace.add(simulation.now, socket.process.program, 'cut from', socket.remote.node)
       // A tunnel stops forwarding, and later closes each side separately.
       if (hasTunnels) return socket.cut(tunnels.below(1_000), tunnels.below(5_000))
-      const others = remote.filter((one) => one !== socket && one.process === socket.process)
+      const others = open.filter((one) => one !== socket && one.process === socket.process)
       const notifyAfterMs = random.chance(1, 2) ? random.below(50) : undefined
       if (!isOutage()) return socket.cutWith([], notifyAfterMs)
       breakMoves(world, sockets, socket.process)

@@ -72,7 +72,7 @@ function openPort(world: World, node: WorldNode): SessionPort {
     },
     close() {
       read = undefined
-      give({ kind: 'session-gone', session })
+      give({ kind: 'session-gone', session, isDead: true })
     },
   }
 }

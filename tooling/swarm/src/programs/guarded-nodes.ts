@@ -65,7 +65,9 @@ class GuardedStart {
       },
       call: (session, call) =>
         this.#listeners.has(session) && put({ kind: 'session-call', session, call }),
-      gone: (session) => this.#listeners.delete(session) && put({ kind: 'session-gone', session }),
+      gone: (session, isDead) =>
+        (this.#listeners.delete(session) || isDead) &&
+        put({ kind: 'session-gone', session, isDead }),
       abandon: (session) =>
         this.#listeners.delete(session) && put({ kind: 'session-abandoned', session }),
     }
@@ -90,7 +92,7 @@ class GuardedStart {
     const handle = (input: NodeInput): void => {
       if (input.kind === 'session-opened') context = this.#open(session, input.label, send)
       else if (input.kind === 'session-call') context?.call(session, input.call)
-      else if (input.kind === 'session-gone') context?.gone()
+      else if (input.kind === 'session-gone') context?.gone(session, input.isDead)
       else context?.abandon()
     }
     return {

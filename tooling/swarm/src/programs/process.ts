@@ -61,6 +61,8 @@ export class Process {
   pid = 1
   /** True for the connection thread, which keeps running while its program blocks. */
   isThread = false
+  /** For a thread, its process. */
+  main: Process = this
   /** The longest session timeout that the program's options allow. */
   timeoutMs: Millis
   /** True when the program has called `close`. */
@@ -89,6 +91,7 @@ export class Process {
   get thread(): Process {
     this.#thread ??= new Process(this.program, this.neighbours, this.#clock)
     this.#thread.isThread = true
+    this.#thread.main = this.main
     this.#thread.pid = this.pid
     this.#thread.observed = this.observed
     return this.#thread

@@ -57,7 +57,7 @@ export async function runWithPrograms(world: World): Promise<void> {
   useSystem({
     random: simulation.random('system'),
     now: () => simulation.now,
-    dial: (address, signal) => sockets.dial(address, signal),
+    dial: (...how) => sockets.dial(...how),
   })
   await loop.run(options.warmUpMs)
   const checker = new ProgramChecker(world)

@@ -56,7 +56,7 @@ export class Sockets {
   }
 
   /** The host of a dead node refuses the dial, or is silent. */
-  async dial(address: string, signal: AbortSignal | undefined): Promise<Channel> {
+  async dial(address: string, client: string, signal: AbortSignal | undefined): Promise<Channel> {
     const node = this.#world.nodes.find(({ name }) => this.addressOf(name) === address)
     const wait = (ms: Millis): Promise<void> => delay(ms, undefined, signal && { signal })
     const { options, simulation, clientsCutUntil } = this.#world
@@ -66,7 +66,7 @@ export class Sockets {
     const isFrozen = (): boolean => node?.state === 'paused' || node?.state === 'suspended'
     for (; options.timeoutMs && isFrozen() && leftMs > 0; leftMs -= POLL_MS) await wait(POLL_MS)
     if (node?.state === 'running') {
-      return new Socket(this, { world: this.#world, node, random: this.#random })
+      return new Socket(this, { world: this.#world, node, client, random: this.#random })
     }
     const mayBeSilent = this.#world.options.mayLose !== 'nothing'
     const isSilent = node?.state !== 'down' || (mayBeSilent && this.#random.chance(1, 3))
@@ -79,6 +79,8 @@ export class Sockets {
 interface SocketSetup {
   readonly world: World
   readonly node: WorldNode
+  /** The name in the client's hello. */
+  readonly client: string
   readonly random: Random
 }
 
@@ -109,7 +111,7 @@ export class Socket implements Channel {
   #isCloseUndelivered = false
   readonly #lease = new GrantedLease(expiryOf)
 
-  constructor(sockets: Sockets, { world, node, random }: SocketSetup) {
+  constructor(sockets: Sockets, { world, node, client, random }: SocketSetup) {
     this.#sockets = sockets
     this.#random = random
     this.#world = world
@@ -118,6 +120,9 @@ export class Socket implements Channel {
       onEvent: (event) => this.#deliver(event),
       onExpired: () => undefined,
       onCut: () => this.#end(),
+      process: this.isDirect
+        ? { name: client, isDead: () => this.process.main.isKilled }
+        : undefined,
     })
     const { incarnation } = this.#connection
     this.remote = { cluster: 'swarm', node: node.name, incarnation, role: 'peer' }

@@ -4,7 +4,7 @@
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Random } from '@holdfast/primitives/internal'
-import type { Channel } from '@holdfast/transport'
+import type { Channel, PeerIdentity } from '@holdfast/transport'
 import type { MachineClocks } from '../base/machine-clocks.ts'
 import { currentProcess, type Process } from './process.ts'
 
@@ -14,7 +14,7 @@ export { createHash } from 'node:crypto'
 export interface System {
   readonly random: Random
   now(): Instant
-  dial(address: string, signal: AbortSignal | undefined): Promise<Channel>
+  dial(address: string, name: string, signal: AbortSignal | undefined): Promise<Channel>
 }
 
 let system: System
@@ -114,9 +114,9 @@ interface Dialer {
   close(): Promise<void>
 }
 
-export function webSocketTransport(): Dialer {
+export function webSocketTransport({ identity }: { readonly identity: PeerIdentity }): Dialer {
   return {
-    dial: ({ address }, { signal }) => system.dial(address, signal),
+    dial: ({ address }, { signal }) => system.dial(address, identity.node, signal),
     close: async () => undefined,
   }
 }

@@ -112,5 +112,8 @@ export type NodeInput =
   | { readonly kind: 'access-read'; readonly digest: string }
   /** The node closed a session's connection; the client may still be alive. */
   | { readonly kind: 'session-abandoned'; readonly session: SessionNumber }
-  /** The connection of a session has ended, so its program is gone. */
-  | { readonly kind: 'session-gone'; readonly session: SessionNumber }
+  /**
+   * The connection of a session has ended. `isDead`: so has its client, provably, and nobody relies on its lease. That
+   * may be reported later, in a second input.
+   */
+  | { readonly kind: 'session-gone'; readonly session: SessionNumber; readonly isDead: boolean }

@@ -5,22 +5,16 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionNumber } from '../model/inputs.ts'
 
-interface EndedSession {
-  readonly until: Instant
-  /** True if the client may outlive its connection. */
-  readonly outlives: boolean
-}
-
 /** The sessions that have ended, until `takeDue` returns them. */
 export class EndedSessions {
-  readonly #leased = new Map<SessionNumber, EndedSession>()
+  readonly #leased = new Map<SessionNumber, Instant>()
   #nextAt: Instant = Number.POSITIVE_INFINITY
   /** Sessions whose leases have expired or been given up. */
   #due: SessionNumber[] = []
 
   /** `until`: when the lease expires if the client never learns that the session ended. */
-  add(session: SessionNumber, until: Instant, outlives: boolean): void {
-    this.#leased.set(session, { until, outlives })
+  add(session: SessionNumber, until: Instant): void {
+    this.#leased.set(session, until)
     this.#nextAt = Math.min(this.#nextAt, until)
   }
 
@@ -32,14 +26,9 @@ export class EndedSessions {
 
   shorten(sessions: readonly SessionNumber[], byMs: Millis): void {
     for (const session of sessions) {
-      const ending = this.#leased.get(session)
-      if (ending !== undefined) this.add(session, ending.until - byMs, ending.outlives)
+      const until = this.#leased.get(session)
+      if (until !== undefined) this.add(session, until - byMs)
     }
-  }
-
-  /** The connection has ended. The locks are due at once if the program ended with it. */
-  gone(session: SessionNumber): void {
-    if (this.#leased.get(session)?.outlives === false) this.confirm(session)
   }
 
   /** The client no longer relies on the session's remaining locks. */
@@ -51,7 +40,7 @@ export class EndedSessions {
   pass(now: Instant): void {
     if (now < this.#nextAt) return
     this.#nextAt = Number.POSITIVE_INFINITY
-    for (const [session, { until }] of this.#leased) {
+    for (const [session, until] of this.#leased) {
       if (until <= now) this.confirm(session)
       else this.#nextAt = Math.min(this.#nextAt, until)
     }

@@ -138,19 +138,16 @@ export class Lifetimes {
       this.countLost(session, 'authority-lost')
     else if (isLoss) this.countLost(session, 'session-expired')
     this.#context.outbox.notify(session, { kind: 'closed', reason: 'asked' })
-    this.#freeAt(session, now, false)
+    this.#freeAt(session, now)
   }
 
   /**
-   * Handles a closed connection. With `outliveMs` 0 this ends the lease: the client has died, or no longer
-   * relies on the connection. It may have failed over, so a route's locks still need the poll of all members
-   * (P2).
+   * Handles a closed connection. A live client relies on its lease while it fails over, so only its death ends the
+   * lease. It may have failed over before that, so a route's locks still need the poll of all members (P2).
    */
-  gone(session: SessionNumber, now: Instant): void {
-    const outlives = this.#sessions.get(session)?.outliveMs !== 0
-    const until = outlives ? this.#leases.until(session) : now
-    if (this.#sessions.end(session)) this.#freeAt(session, until ?? now, outlives)
-    this.#endedSessions.gone(session)
+  gone(session: SessionNumber, isDead: boolean, now: Instant): void {
+    if (this.#sessions.end(session)) this.#freeAt(session, this.#leases.until(session) ?? now)
+    if (isDead) this.#endedSessions.confirm(session)
   }
 
   /**
@@ -187,7 +184,7 @@ export class Lifetimes {
     const end = (session: SessionNumber, until: Instant, more = {}): void => {
       if (!this.#sessions.end(session)) return
       outbox.notify(session, { kind: 'closed', reason: 'node-stopped', ...more })
-      this.#freeAt(session, until, true)
+      this.#freeAt(session, until)
     }
     const kept = { keptMs: this.forClients(forMs) }
     for (const one of saved) end(one, this.#leases.until(one) ?? now, kept)
@@ -220,10 +217,6 @@ export class Lifetimes {
   }
 
   endByNode(session: SessionNumber, reason: CloseReason, now: Instant, detail?: string): void {
-    // A client with a route fails over, so losing this connection will not mean that it has exited.
-    const outlives =
-      (this.#sessions.get(session)?.outliveMs ?? 0) > 0 ||
-      this.#context.routes.table.get(session) !== undefined
     const detailField = detail === undefined ? {} : { detail }
     // The locks of a route are lost only if no other route has taken them by the time that they are freed.
     const route = this.#context.routes.table.get(session)
@@ -231,7 +224,7 @@ export class Lifetimes {
     else route.endedFor = reason
     this.#sessions.end(session)
     this.#context.outbox.notify(session, { kind: 'closed', reason, ...detailField })
-    this.#freeAt(session, this.#leases.until(session) ?? now, outlives)
+    this.#freeAt(session, this.#leases.until(session) ?? now)
   }
 
   /**
@@ -255,9 +248,9 @@ export class Lifetimes {
     if (count > 0) this.#context.outbox.observe({ kind: 'locks-lost', why, count })
   }
 
-  #freeAt(session: SessionNumber, at: Instant, outlives: boolean): void {
+  #freeAt(session: SessionNumber, at: Instant): void {
     this.#leases.forget(session)
-    this.#endedSessions.add(session, Math.min(at, this.#neededUntil(session)), outlives)
+    this.#endedSessions.add(session, Math.min(at, this.#neededUntil(session)))
   }
 
   /** The extension of a session without locks protects nothing, and would only keep its entry in the registry. */

@@ -19,7 +19,7 @@ export interface OpenSession {
   readonly isEmbedded: boolean
   /** When the node got the last call of the session. */
   readonly heardAt: Instant
-  /** How long the locks may outlive the connection. 0: the program ends with its connection. */
+  /** The client's cap on its lease. 0: none. */
   outliveMs: Millis
   /** Stable for the session's lifetime. Absent until the handshake. */
   id: string | undefined

@@ -29,7 +29,7 @@ export const eagerClient: Schedule = inRounds({
         const call = { kind: 'request', call: lock, lock, resource, ...terms } as const
         node.give({ kind: 'session-call', session, call })
       }
-      node.give({ kind: 'session-gone', session })
+      node.give({ kind: 'session-gone', session, isDead: true })
     }
     const isPunctual = world.counts.rounds % 2 === 0
     stage.after(isPunctual ? promiseMs / 2 : 2 * promiseMs, () => {

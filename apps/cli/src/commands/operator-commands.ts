@@ -35,7 +35,7 @@ const yesFlag = ['--yes', 'do not ask for a confirmation'] as const
 const reasonFlag = ['--reason <text>', 'the reason, for the program and for the log'] as const
 
 const timingHelp = `
-The fields are sessionTimeoutMs, graceMs, heartbeatMs, electionMs, batchMs,
+The fields are sessionTimeoutMs, heartbeatMs, electionMs, batchMs,
 installMs, retryMs, and these, which nodes report under another name:
 
 ${[...TIMING_FIELDS].map(([name, old]) => `- ${name} (reported as ${old})`).join('\n')}`

@@ -9,6 +9,8 @@ await (await connectAs('first')).close()
 test.each([
   ['timing promiseMs=4000 leaseDurationMs=5000', 'are the same field'],
   ['timing leaseDurationMs=50000', 'leaseDurationMs must be at most'],
+  ['timing graceMs=5000', 'use the session timeout'],
+  ['timing fast graceMs=5000', 'use the session timeout'],
   ['timing promiseMs=50000', 'promiseMs must be at most'],
   ['timing promiseMs=50000 leaseDurationMs=50000', 'must be at most'],
 ])('%s is refused: %s', async (line, error) => {

@@ -193,8 +193,8 @@ onDemand('the crash of a node that is alone spares only the locks that asked for
   }
 })
 
-onDemand('with --grace-ms, locks survive the crash of all nodes', async () => {
-  await using cluster = await launchPlayCluster({ nodes: 3, flags: ['--grace-ms=10000'] })
+onDemand('with the session timeout, locks survive the crash of all nodes', async () => {
+  await using cluster = await launchPlayCluster({ nodes: 3, flags: ['--session-timeout-ms=10000'] })
   await using program = await cluster.connect()
   await using rival = await cluster.connect(2)
   const expectKept = await holdAgainst(program, rival)
@@ -202,7 +202,7 @@ onDemand('with --grace-ms, locks survive the crash of all nodes', async () => {
   await expectKept()
 })
 
-onDemand('without a grace, the crash of all nodes costs the locks, and safely so', async () => {
+onDemand('without it, the crash of all nodes costs the locks, and safely so', async () => {
   await using cluster = await launchPlayCluster({ nodes: 3 })
   await using program = await cluster.connect()
   const locks = await take(program, 10)

@@ -53,6 +53,6 @@ onDemand('an operator adopts the timeout, takes a hung lock, and turns it off', 
   holder.child.kill('SIGSTOP')
   expect(await said('release', '--space=test', 'held', '--force', '--yes')).toContain('done:')
   holder.child.kill('SIGKILL')
-  expect(await said('timing', 'graceMs=5000')).toContain('sessionTimeoutMs=10000')
-  expect(await said('timing', 'wan')).toContain(`is off; restore it: ${hint}`)
+  await said('timing', 'sessionTimeoutMs=0')
+  await expect.poll(() => said('timing')).toBe('default\n')
 })

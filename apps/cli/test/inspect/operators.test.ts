@@ -194,11 +194,11 @@ test('a program is one session with one id, at its present node, and a move lose
 
 test('timing shows the timing, and changes single values of it', async () => {
   expect((await holdfast('timing')).stdout).toBe('wan\n')
-  expect((await holdfast('timing', 'graceMs=20000')).code).toBe(64)
-  expect((await holdfast('timing', 'graceMs=50')).code).toBe(0)
+  expect((await holdfast('timing', 'sessionTimeoutMs=20000')).code).toBe(64)
+  expect((await holdfast('timing', 'batchMs=50')).code).toBe(0)
   await expect
     .poll(() => inJson('timing'))
-    .toMatchObject({ stdout: [{ timing: 'wan graceMs=50' }] })
+    .toMatchObject({ stdout: [{ timing: 'wan batchMs=50' }] })
   expect((await holdfast('timing', 'wan')).code).toBe(0)
   await expect.poll(async () => (await holdfast('timing')).stdout).toBe('wan\n')
 })

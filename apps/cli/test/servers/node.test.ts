@@ -1,11 +1,14 @@
 // @module-tag slow
+import { spawn } from 'node:child_process'
 import { chmod, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { findFreePorts } from '../../src/processes/free-ports.ts'
 import { folderOfTest } from '../support/folder.ts'
-import { onDemand, type Running, startCommand } from '../support/running.ts'
+import { holdfast } from '../support/in-process.ts'
+import { onDemand, type Running, SOURCE, startCommand, watch } from '../support/running.ts'
 
 let folder: string
 let count = 0
@@ -93,19 +96,59 @@ onDemand('a leave that finds nobody to hand over to is bounded', async () => {
   expect(stdout()).toMatch(/has ended: (it handed over its work and left|closed by this process)/)
 })
 
-onDemand('a second signal ends it now', async () => {
-  const { child, ended, said, stdout } = daemon(['--name', 'n1', '--shutdown-timeout-ms', '600000'])
-  await said('is active')
-  // Somebody holds a lock, so the node would wait before it goes.
-  const address = /listens at (\S+)/.exec(stdout())?.[1] ?? ''
-  const cluster = await connect(address)
-  await cluster.lockspace('test').acquire('held', { mode: 'EX' })
+/** A daemon whose shutdown will wait for the lease of a holder that is stopped. */
+async function leavingDaemon() {
+  const flags = ['--timing=wan', '--restart-ms=0', '--quick-start', '--shutdown-timeout-ms=600000']
+  const running = daemon(['--name', 'n1', ...flags])
+  await running.said('is active')
+  const address = /listens at (\S+)/.exec(running.stdout())?.[1] ?? ''
+  const code = `import { connect } from '@holdfast/client'
+    await (await connect('${address}')).lockspace('test').acquire('held')
+    console.log('holds')
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 60_000)`
+  const words = [SOURCE, '--input-type=module', '-e', code]
+  const holder = watch(spawn(process.execPath, words, { cwd: import.meta.dirname }))
+  onTestFinished(() => void holder.child.kill('SIGKILL'))
+  await holder.said('holds')
+  holder.child.kill('SIGSTOP')
+  return { ...running, holder }
+}
+
+test('a repeated stop signal does not cut the hand-over short', async () => {
+  const { child, ended, said, stdout, holder } = await leavingDaemon()
   // Both signals are there when it goes on, however slow this test is.
   for (const signal of ['SIGSTOP', 'SIGTERM', 'SIGINT', 'SIGCONT'] as const) child.kill(signal)
+  await said('hands over its work')
+  await delay(1_200)
+  expect(child.kill('SIGTERM')).toBe(true)
+  await delay(300)
+  holder.child.kill('SIGKILL')
   expect((await ended).code).toBe(0)
-  expect(stdout()).toContain('hands over its work')
+  expect(stdout()).toContain('has ended: it handed over its work and left')
+})
+
+test('a second Ctrl-C ends it now', async () => {
+  const { child, ended, said, stdout } = await leavingDaemon()
+  child.kill('SIGINT')
+  await said('hands over its work')
+  await delay(1_200)
+  child.kill('SIGINT')
+  expect((await ended).code).toBe(0)
   expect(stdout()).toContain('stops before it has handed over its work: it was told to stop again')
-  await cluster.close()
+})
+
+test.for([
+  [['--timing=fast'], 'fast sessionTimeoutMs=10000', 'wan sessionTimeoutMs=10000'],
+  [['--timing=fast', '--session-timeout-ms=0'], 'fast', 'wan'],
+] as const)('no profile changes the session timeout: %j', async ([flags, first, later]) => {
+  const { said, stdout } = daemon(['--name', 'n1', '--quick-start', ...flags])
+  await said('is active')
+  const at = ['--address', /listens at (\S+)/.exec(stdout())?.[1] ?? '']
+  const timing = async (...words) => (await holdfast('timing', ...words, ...at)).stdout.trim()
+  expect(await timing()).toBe(first)
+  await timing('wan')
+  await expect.poll(() => timing()).toMatch(/^wan/)
+  expect(await timing()).toBe(later)
 })
 
 onDemand(

@@ -112,3 +112,16 @@ onDemand(
     expect(await findFreePorts(portOfN1, 1)).toEqual([portOfN1])
   },
 )
+
+test('a signal that arrives twice lets up finish its stop', async () => {
+  const { child, ended, address, stdout, stderr } = await up(await folderOfTest(), '--nodes', '1')
+  await grant(address)
+  const pidOfNode = () => /\(process (\d+)\)/.exec(stdout() + stderr())?.[1]
+  await expect.poll(pidOfNode).toBeDefined()
+  // The stop then takes 2 s.
+  process.kill(Number(pidOfNode()), 'SIGSTOP')
+  child.kill('SIGTERM')
+  await new Promise((resolve) => setTimeout(resolve, 300))
+  child.kill('SIGTERM')
+  expect(await ended).toMatchObject({ code: 0 })
+})

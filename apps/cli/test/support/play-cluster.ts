@@ -54,6 +54,8 @@ export async function launchPlayCluster(options: PlayOptions) {
     folder,
     timing,
     moreFlags,
+    // Otherwise each killed program or restart costs a test 10 s. A flag overrides this.
+    moreVariables: { HOLDFAST_SESSION_TIMEOUT_MS: '0' },
   })
   const { names, clientToken, children } = local
   const addressOf = (name: string): string => local.addressOf(name)

@@ -1,18 +1,19 @@
 /** Runs a node as a standalone process: startup from its settings, logging, signals and shutdown. */
 import { join, resolve } from 'node:path'
 import { readTokenFile } from '@holdfast/driver/internal'
-import { TIMINGS } from '@holdfast/membership/internal'
 import { defined } from '@holdfast/primitives/internal'
 import { clientTokenPath } from '../host/client-token.ts'
 import { NodeError } from '../options/errors.ts'
 import type { NodeOptions } from '../options/options.ts'
 import { createDaemonNode, type DaemonNode } from '../run/create-node.ts'
+import { SERVING_DEFAULTS } from '../run/membership-options.ts'
 import { storeAt } from './adapters.ts'
 import { renewCertificates, tlsOf, watchCertificates } from './certificates.ts'
 import { createLog, type Log } from './log.ts'
 import type { NodeSettings } from './node-settings.ts'
 import { readSettingFile } from './setting-file.ts'
 import { keepHeapSmall } from './small-heap.ts'
+import { watchStopSignals } from './stop-signals.ts'
 import { watchTrouble } from './trouble-watch.ts'
 
 /** How `runDaemon` runs a node. */
@@ -24,8 +25,8 @@ export interface DaemonOptions {
 
 /**
  * Runs one node until it is stopped, and resolves with the exit code. The first SIGTERM or SIGINT starts a
- * graceful shutdown, limited to `shutdownTimeoutMs` unless many locks are still migrating. A second one stops the node
- * immediately.
+ * graceful shutdown, limited to `shutdownTimeoutMs` unless many locks are still migrating. A second
+ * Ctrl-C stops the node immediately: see `stop-signals.ts`.
  */
 export async function runDaemon({ settings, endWithStdin }: DaemonOptions): Promise<number> {
   const log = createLog({
@@ -101,9 +102,7 @@ async function startNode(
         if (event.kind === 'handing-over') onMoreTime()
       },
     }
-    return await createDaemonNode(options, {
-      defaultSessionTimeoutMs: options.timing === undefined ? SESSION_TIMEOUT_MS : 0,
-    })
+    return await createDaemonNode(options, SERVING_DEFAULTS)
   } catch (error) {
     if (!NodeError.is(error)) throw error
     const { code, message: reason } = error
@@ -121,47 +120,28 @@ interface StopRequests {
   forget(): void
 }
 
-/**
- * Without `onReload`, SIGHUP starts a graceful shutdown. It may be delivered twice, so it never forces an
- * immediate stop.
- */
+/** Without `onReload`, SIGHUP starts a graceful shutdown. */
 function stopRequests(endWithStdin: boolean, onReload: (() => void) | undefined): StopRequests {
-  const first = Promise.withResolvers<'leave' | 'end'>()
-  const second = Promise.withResolvers<'interrupted'>()
-  let count = 0
-  const onSignal = (): void => {
-    count += 1
-    if (count === 1) first.resolve('leave')
-    else second.resolve('interrupted')
-  }
-  process.on('SIGTERM', onSignal)
-  process.on('SIGINT', onSignal)
-  const onHangUp = onReload ?? ((): void => first.resolve('leave'))
-  process.on('SIGHUP', onHangUp)
-  if (endWithStdin) {
-    const onEnd = (): void => {
-      first.resolve('end')
-      second.resolve('interrupted')
-    }
-    process.stdin.on('end', onEnd).on('close', onEnd).on('error', onEnd).resume()
-  }
+  const signals = onReload === undefined ? watchStopSignals('SIGHUP') : watchStopSignals()
+  if (onReload !== undefined) process.on('SIGHUP', onReload)
+  const { promise: ended, resolve: onEnd } = Promise.withResolvers<unknown>()
+  if (endWithStdin) process.stdin.on('end', onEnd).on('close', onEnd).on('error', onEnd).resume()
   return {
-    first: first.promise,
-    second: second.promise,
+    first: Promise.race([
+      signals.first.then(() => 'leave' as const),
+      ended.then(() => 'end' as const),
+    ]),
+    second: Promise.race([signals.second, ended]).then(() => 'interrupted'),
     forget() {
-      process.off('SIGTERM', onSignal)
-      process.off('SIGINT', onSignal)
-      process.off('SIGHUP', onHangUp)
+      signals.forget()
+      if (onReload !== undefined) process.off('SIGHUP', onReload)
       if (endWithStdin) process.stdin.destroy()
     },
   }
 }
 
-/** For a new cluster. Whoever gives a timing or a grace period has chosen the times, and keeps them. */
-const SESSION_TIMEOUT_MS = 10_000
-
 async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
-  const { name, cluster, host, port, peers, votes, weight, locksMax, timing, graceMs } = settings
+  const { name, cluster, host, port, peers, votes, weight, locksMax, timing } = settings
   const { httpHost, httpPort, clientTokenFile, store, chosenByNode = [] } = settings
   const { dataDir = store === undefined ? join('.holdfast', name) : undefined } = settings
   // The node may share this setting with clients, pointing at the token file in its data directory. That file
@@ -192,7 +172,7 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
       restartMs: settings.restartMs,
       ...(locksMax === undefined ? {} : { locksMax }),
     },
-    timing: graceMs === undefined ? timing : { ...TIMINGS[timing ?? 'default'], graceMs },
+    timing,
     sessionTimeoutMs: settings.sessionTimeoutMs,
     tieBreaker: settings.tieBreaker,
     votersMax: settings.votersMax,

@@ -32,7 +32,6 @@ interface EntrySettings {
   readonly tieBreaker?: string
   readonly votersMax?: number
   readonly timing?: 'default' | 'fast' | 'wan'
-  readonly graceMs?: number
   readonly sessionTimeoutMs?: number
 }
 

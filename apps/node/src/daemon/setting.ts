@@ -196,14 +196,7 @@ export const settings: readonly Setting[] = [
   },
   {
     key: 'sessionTimeoutMs',
-    about:
-      'for a new cluster: how long a silent program keeps its locks, ms; --timing and --grace-ms make the default 0 (default 10000)',
-    ...number(whole(0, 10_000)),
-  },
-  {
-    key: 'graceMs',
-    about:
-      'for a new cluster: lets locks survive a crash of all nodes for so long, and delays each takeover as much, ms (default 0)',
+    about: 'for a new cluster: how long a silent program keeps its locks, ms (default 10000)',
     ...number(whole(0, 10_000)),
   },
   {
@@ -338,6 +331,7 @@ export const REMOVED_SETTINGS: ReadonlyMap<string, keyof NodeSettings | undefine
   ['aloneMs', 'singleNodeOutageMs'],
   ['spareClientToken', 'secondaryClientToken'],
   ['sparePeerToken', 'secondaryPeerToken'],
+  ['graceMs', 'sessionTimeoutMs'],
   ['skipRehearsal', undefined],
 ])
 

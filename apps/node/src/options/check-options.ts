@@ -48,6 +48,9 @@ function conflicts(options: NodeOptions): readonly string[] {
       { peerToken: 'the same one', tls: 'tls' },
     ),
     ...(timing === undefined ? [] : [...checkTiming(timing), ...guardErrors(timing)]),
+    ...(timing?.graceMs === undefined
+      ? []
+      : ['timing.graceMs: no longer an option; use the session timeout, sessionTimeoutMs']),
   ]
 }
 

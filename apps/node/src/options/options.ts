@@ -62,8 +62,8 @@ export interface NodeEntryOptions {
   readonly timing?: 'default' | 'fast' | 'wan' | MembershipTiming
   /**
    * How long a new cluster keeps the locks of a silent remote client, 0 to 10,000 ms. A node stops if this
-   * differs from an existing cluster's; change that with `holdfast timing`. Default 0: only for the lease
-   * duration, 3 s.
+   * differs from an existing cluster's; change that with `holdfast timing`. With 0 it keeps them only for the lease
+   * duration, 3 s. Default 10,000 in `embed` with `clientToken`, `accessFile`, `socketPath` or a fixed port, and else 0.
    */
   readonly sessionTimeoutMs?: number
 }

@@ -24,7 +24,7 @@ import type { NodeOptions, NodeTls, StoreNodeOptions } from '../options/options.
 import type { Access } from '../rights/access.ts'
 import { hostLimits } from './host-limits.ts'
 import type { RunningIncarnation, StartEnd } from './incarnation.ts'
-import type { DaemonDefaults } from './membership-options.ts'
+import { type DaemonDefaults, embedDefaults } from './membership-options.ts'
 import { startIncarnation } from './start-incarnation.ts'
 import { registerOf, withName } from './store-mode.ts'
 import { type IncarnationOptions, renewTls } from './transport-setup.ts'
@@ -97,7 +97,7 @@ export interface DaemonNode extends LocalNode {
 
 export async function createDaemonNode(
   given: NodeOptions | StoreNodeOptions,
-  defaults: DaemonDefaults = {},
+  defaults: DaemonDefaults = embedDefaults(given),
 ): Promise<DaemonNode> {
   checkNodeVersion(process.versions.node)
   const options = withName(given)

@@ -13,5 +13,5 @@ export async function createNode(given: NodeOptions | StoreNodeOptions): Promise
   // The caller may change the object for its next node.
   const options = plainOptions(given, OF_NODE)
   const { createDaemonNode } = await import('./create-node.ts')
-  return await createDaemonNode(options)
+  return await createDaemonNode(options, {})
 }

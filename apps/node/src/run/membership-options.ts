@@ -5,10 +5,21 @@ import type { MembershipOptions, StoreOptions } from '@holdfast/membership'
 import { createRandom, type Incarnation, type Millis } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 import { timingOf } from '../options/check-options.ts'
-import type { NodeOptions } from '../options/options.ts'
+import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
 
-/** What the daemon assumes where `createNode` does not. Unlike an option, it cannot conflict with a cluster. */
+/** What the daemon and `embed` assume where `createNode` does not. Unlike an option, it cannot conflict with a cluster. */
 export type DaemonDefaults = Pick<MembershipOptions, 'defaultSessionTimeoutMs'>
+
+export const SERVING_DEFAULTS: DaemonDefaults = { defaultSessionTimeoutMs: 10_000 }
+
+/** Only other programs gain by the session timeout, and it delays the start of a new cluster on a store. */
+export function embedDefaults(options: NodeOptions | StoreNodeOptions): DaemonDefaults {
+  const { clientToken, accessFile, socketPath, store, listen } = options
+  // Without a store the default port is fixed.
+  const hasFixedPort = listen?.port === undefined ? store === undefined : listen.port !== 0
+  const servesOthers = hasFixedPort || (clientToken ?? accessFile ?? socketPath) !== undefined
+  return servesOthers ? SERVING_DEFAULTS : {}
+}
 
 /** The per-incarnation values that supplement the node's options. */
 interface IncarnationState {

@@ -14,6 +14,7 @@ const sources = {
 describe.each(Object.entries(sources))('in the %s', (kind, source) => {
   test.each([
     ['aloneMs', 'singleNodeOutageMs'],
+    ['graceMs', 'sessionTimeoutMs'],
     ['spareClientToken', 'secondaryClientToken'],
     ['sparePeerToken', 'secondaryPeerToken'],
     ...(kind === 'variables' ? [] : [['leaveMs', 'shutdownTimeoutMs']]),

@@ -1,8 +1,10 @@
 // @module-tag slow
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
+import { TIMING_DEFAULT } from '@holdfast/membership'
 import { StoreSetupError } from '@holdfast/store'
 import { sqlite } from '@holdfast/store-sqlite'
+import getPort from 'get-port'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { embed, NodeError } from '../../src/index.ts'
 import { folderOfTest } from '../support/folder.ts'
@@ -15,6 +17,24 @@ async function start(store, options = {}) {
   onTestFinished(() => cluster.embedded.close())
   return cluster
 }
+
+test.for([
+  [{}, 'wan'],
+  [{ clientToken: 'a-token-for-the-clients' }, 'wan sessionTimeoutMs=10000'],
+  [{ clientToken: 'a-token-for-the-clients', sessionTimeoutMs: 0 }, 'wan'],
+  [{ isFixed: true, thread: false }, 'wan sessionTimeoutMs=10000'],
+])('only a replica for other programs has the session timeout: %j', async ([given, timing]) => {
+  const { isFixed, ...options } = given
+  const listen = { port: isFixed ? await getPort() : 0 }
+  const cluster = await start(await newStore(), { ...options, listen })
+  await cluster.ready()
+  expect((await cluster.status()).timing).toBe(timing)
+})
+
+test('a grace period is refused in favour of the session timeout', async () => {
+  const timing = { ...TIMING_DEFAULT, graceMs: 5_000 }
+  await expect(start(await newStore(), { timing })).rejects.toThrow('use the session timeout')
+})
 
 test('closing frees the locks and leaves the cluster in order, once', async () => {
   const store = await newStore()

@@ -5,7 +5,10 @@ import { type MembershipTiming, TIMING_DEFAULT, withSessionTimeout } from './tim
 /** The timing that the options ask for, with that of `base` for whatever they leave out. */
 export function givenTiming(options: MembershipOptions, base: MembershipTiming): MembershipTiming {
   const { timing = base, sessionTimeoutMs = timing.sessionTimeoutMs } = options
-  return withSessionTimeout(timing, sessionTimeoutMs ?? base.sessionTimeoutMs)
+  // A node's settings cannot name a grace period, so a profile must not conflict with a stored one.
+  const { graceMs = base.graceMs } = timing
+  const whole = graceMs === undefined ? timing : { ...timing, graceMs }
+  return withSessionTimeout(whole, sessionTimeoutMs ?? base.sessionTimeoutMs)
 }
 
 /** The timing of a cluster that this process bootstraps. */

@@ -43,7 +43,8 @@ export interface MembershipTiming {
   /**
    * The grace period: how much longer session leases last than the node's lease, 0 to 10,000. It lets locks
    * survive the crash of all nodes. In return, the locks of a dead node, or of a dead client on another host,
-   * stay blocked that much longer. Default 0.
+   * stay blocked that much longer. Default 0. A node keeps the value that its cluster has stored, and refuses it as an
+   * option: use `sessionTimeoutMs`.
    */
   readonly graceMs?: Millis
   /**

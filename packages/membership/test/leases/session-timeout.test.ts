@@ -72,6 +72,13 @@ describe('on a store', () => {
     expect(machine.timing.sessionTimeoutMs).toBe(ms)
   })
 
+  it('a node with a profile keeps the stored grace period', () => {
+    const world = settled('a', { timing: { ...TIMING_DEFAULT, graceMs: 5_000 } })
+    const { machine } = world.start('b', { ...DAEMON, timing: TIMING_DEFAULT })
+    expect(world.secondsUntil('a', 'b')).toBeLessThan(1)
+    expect(machine.timing).toEqual({ ...TIMING_DEFAULT, graceMs: 5_000 })
+  })
+
   it('a node that is given another timeout halts', () => {
     const world = settled('a', DAEMON)
     const { outputs } = world.start('b', { sessionTimeoutMs: 0 })

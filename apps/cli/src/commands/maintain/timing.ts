@@ -1,12 +1,12 @@
 /** `holdfast timing`: shows or changes the timing of the whole cluster. */
-import type { Cluster, NodeStatus } from '@holdfast/client'
-import { EXIT, ExitError } from '../../io/exit-code.ts'
+import type { Cluster } from '@holdfast/client'
+import { EXIT, ExitError, usageError } from '../../io/exit-code.ts'
 import { type Terminal, toJson } from '../../io/terminal.ts'
 import { withNodeFields, withTypedFields } from '../../io/timing-fields.ts'
 import { awaitMembers } from '../../io/trouble.ts'
 import { runAdminCommand } from './admin-command.ts'
 
-/** Arguments without a profile name change only those values of the current timing. */
+/** Arguments without a profile name change only those values. A profile replaces all but the session timeout. */
 export async function timing(
   cluster: Cluster,
   typed: readonly string[],
@@ -19,25 +19,20 @@ export async function timing(
     terminal.print(terminal.json ? toJson({ timing: current.join(' ') }) : current.join(' '))
     return EXIT.ok
   }
+  if (words.some((word) => fieldOf(word) === 'graceMs' && word !== 'graceMs=0'))
+    throw usageError('graceMs can only be set to 0: use the session timeout, sessionTimeoutMs')
   const fields = words.map(fieldOf)
-  const current = first.includes('=') ? await currentTiming(cluster) : []
-  const text = [...current.filter((word) => !fields.includes(fieldOf(word))), ...words].join(' ')
+  const kept = (await currentTiming(cluster)).filter((word) => !fields.includes(fieldOf(word)))
+  const timeout = kept.filter((word) => fieldOf(word) === 'sessionTimeoutMs')
+  const text = (first.includes('=') ? [...kept, ...words] : [...words, ...timeout]).join(' ')
   const order = `timing ${text}`
-  const before = await cluster.status()
   await runAdminCommand(cluster, order, terminal).catch((error: unknown) => {
     if (ExitError.is(error)) error.message = withTypedFields(error.message, typed)
     throw error
   })
   const done = `all nodes use the timing ${withTypedFields(text, typed)}; nodes that are started with another one stop`
-  terminal.tell([done, ...noteOnTimeout(before, text)].join('\n'), { order })
+  terminal.tell(done, { order })
   return EXIT.ok
-}
-
-/** A profile names a whole timing, and so turns the session timeout off. */
-function noteOnTimeout(before: NodeStatus, text: string): readonly string[] {
-  const had = before.timing?.split(' ').find((word) => fieldOf(word) === 'sessionTimeoutMs')
-  if (had === undefined || text.includes('sessionTimeoutMs=')) return []
-  return [`the session timeout is off; restore it: holdfast timing ${had}`]
 }
 
 function fieldOf(word: string): string | undefined {

@@ -1,8 +1,10 @@
 /** `holdfast up`: runs a local development cluster, one process per node, until interrupted. */
 import { mkdir, writeFile } from 'node:fs/promises'
+import { constants } from 'node:os'
 import { join } from 'node:path'
 import { StoreError } from '@holdfast/driver'
 import { type FolderLock, lockFolder, readTextFile } from '@holdfast/driver/internal'
+import { watchStopSignals } from '@holdfast/node/internal/stop-signals'
 import { EXIT, ExitError } from '../../io/exit-code.ts'
 import { type Terminal, toJson } from '../../io/terminal.ts'
 import { LocalCluster, type LogLine, type NodeProcess } from '../../processes/local-cluster.ts'
@@ -60,11 +62,13 @@ async function runCluster(options: UpOptions): Promise<number> {
   }
   const addresses = ports.map((port) => `ws://127.0.0.1:${port}`)
   await writeFile(join(data, ADDRESSES), addresses.join(', '))
-  const stop = interrupted()
+  const stop = watchStopSignals()
   const nodes = await startNodes(options, ports)
   terminal.print(terminal.json ? toJson({ addresses }) : addresses.join('\n'))
   void onRestartWanted(data, nodes.start)
-  await Promise.race([stop, nodes.failed]).finally(nodes.end)
+  // At its exit this process kills the nodes that are left.
+  void stop.second.then(() => process.exit(128 + constants.signals.SIGINT))
+  await Promise.race([stop.first, nodes.failed]).finally(nodes.end).finally(stop.forget)
   return EXIT.ok
 }
 
@@ -200,11 +204,4 @@ function printLogLine(
 function timeOfDay(time?: unknown): string {
   const at = typeof time === 'string' ? new Date(time) : new Date()
   return `${at.toTimeString().slice(0, 8)} `
-}
-
-function interrupted(): Promise<void> {
-  return new Promise((resolve) => {
-    process.once('SIGINT', () => resolve())
-    process.once('SIGTERM', () => resolve())
-  })
 }

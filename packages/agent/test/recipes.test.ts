@@ -1,4 +1,7 @@
 // @module-tag slow
+import { once } from 'node:events'
+import { connect, createServer } from 'node:net'
+import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 import { timeoutClock } from '@holdfast/client/internal'
 import { leaderElection, runOnce, semaphore } from '@holdfast/client/recipes'
@@ -14,7 +17,7 @@ const space = cluster.lockspace('default')
 const newAgent = () => createAgent({ addresses: [node.address], token })
 const agent = newAgent()
 afterAll(async () => {
-  await agent.close()
+  await agent.close({ drainMs: 0 })
   await cluster.close()
   await node.close()
 })
@@ -116,10 +119,61 @@ test.concurrent.for(
     const { sent, trustMs } = await hears('pong')
     const { sessionId, lock } = held.at(-1)
     await (how === 'agent'
-      ? own.close()
+      ? own.close({ drainMs: 0 })
       : cluster.revoke(how === 'lock' ? `${sessionId}#${lock}` : sessionId))
     expect(await hears(how === 'lock' ? 'lost' : 'closed')).toHaveProperty('detail')
     expect(Math.min(...(await Promise.all(rivals)))).toBeGreaterThan(sent + trustMs)
+  },
+)
+
+test.concurrent.for(GRANTS)(
+  'a revoked scoped %s is free only after its unlock',
+  async ([kind, fields], { expect }) => {
+    const [{ call, say, hears }, name] = [await programOf(agent), `scoped-${kind}`]
+    await call(kind, { lock: 1, name, scoped: true, ...fields })
+    const held = (await locksOf(name)).filter(({ label, range }) => label && !range)
+    const rivals = held.map(({ resource }) => space.request(resource.name, () => 'granted'))
+    await cluster.revoke(`${held.at(-1).sessionId}#${held.at(-1).lock}`)
+    say(await hears('recall').then(({ recall }) => ({ kind: 'heard', recall })))
+    await ends(call('request', { lock: 2, name: `beside-${kind}` }), 'granted')
+    expect(await Promise.race([...rivals, delay(500, 'waits')])).toBe('waits')
+    await call('unlock', { lock: 1 })
+    expect(await Promise.race([Promise.all(rivals), delay(7_000)])).toContain('granted')
+  },
+)
+
+test('close waits until a run has kept its lock for atLeastMs', async () => {
+  const own = newAgent()
+  const { call } = await programOf(own)
+  await call('run-once', job('kept', { atLeastMs: 2_000 }))
+  const [unlock, onWait] = [call('unlock', { lock: 1, done: true }), () => undefined]
+  await ends(call('holders', { name: 'kept' }), 'done')
+  await own.close({ onWait })
+  await ends(unlock, 'unlocked')
+})
+
+test.concurrent.for(['resetAndDestroy', 'end'])(
+  'over TCP, %s frees no lock before the deadline',
+  async (cut, { expect }) => {
+    await using server = createServer({ allowHalfOpen: true }, (one) => void agent.serve(one, one))
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    const socket = connect(server.address().port, '127.0.0.1').on('error', () => undefined)
+    const lines = createInterface(socket)[Symbol.asyncIterator]()
+    const ask = async (line, kind) => {
+      socket.write(`${JSON.stringify(line)}\n`)
+      for (;;) {
+        const answer = JSON.parse((await lines.next()).value)
+        if (answer.kind === kind) return answer
+      }
+    }
+    await ask({ kind: 'hello', version: 1, mayBlockMs: 600_000 }, 'hello')
+    await ask({ kind: 'request', call: 1, lock: 1, name: cut }, 'completion')
+    const { sent, trustMs } = await ask(
+      { kind: 'ping', sent: Math.floor(performance.now()) },
+      'pong',
+    )
+    socket[cut]()
+    expect(await space.request(cut, () => performance.now())).toBeGreaterThan(sent + trustMs)
   },
 )
 

@@ -61,6 +61,50 @@ test('without an answer, give-up goes at the deadline that the program had then'
   expect(kinds(put({ kind: 'tick' }, 3_000))).toEqual(['give-up'])
 })
 
+/** Two scoped locks, of which the first is revoked. The program has heard, and its work runs on. */
+function working() {
+  const agent = served()
+  const [lock, other] = [1, 2].map((own) => {
+    const open = agent.ask(own, { scoped: true })
+    agent.grant(open)
+    return Object.assign(open.lock, { number: 10 + own })
+  })
+  const giveUp = (...locks) =>
+    agent.put({ kind: 'send', port: 'a', call: { kind: 'give-up', locks } })
+  agent.put({ kind: 'lost', lock, why: revoked })
+  expect(kinds([...giveUp(11), ...agent.say({ kind: 'heard', recall: 1 })])).toEqual(['recall'])
+  return { ...agent, other, giveUp }
+}
+
+test.for([
+  ['its unlock', ({ say }) => say({ kind: 'unlock', call: 3, lock: 1 })],
+  ['the death of its program', ({ put }) => put({ kind: 'program-gone' })],
+  ['one lease', ({ put }) => put({ kind: 'tick' }, 10_000)],
+])('a revoked scoped lock is free after %s, and holds up no other call', ([, end]) => {
+  const agent = working()
+  agent.say({ kind: 'unlock', call: 4, lock: 2 })
+  agent.put({ kind: 'unlocked', lock: agent.other })
+  expect(kinds(agent.send('request'))).toEqual(['request'])
+  // An operator may repeat the revocation.
+  expect([...agent.giveUp(11), ...agent.put({ kind: 'tick' }, 9_999)]).toEqual([])
+  expect(agent.machine.deadline()).toBe(10_000)
+  expect(kinds(end(agent)).filter((kind) => kind === 'give-up')).toHaveLength(2)
+})
+
+test('a revocation that crosses the unlock of a scoped lock waits for no work', () => {
+  const { put, say, other, giveUp } = working()
+  say({ kind: 'unlock', call: 3, lock: 2 })
+  put({ kind: 'lost', lock: other, why: revoked })
+  giveUp(12)
+  expect(say({ kind: 'heard', recall: 2 })).toMatchObject([{ call: { locks: [12] } }])
+})
+
+test.for(['confirm', 'close'])('a %s waits for the work under a revoked lock', (kind) => {
+  const { say, send } = working()
+  expect(send(kind)).toEqual([])
+  expect(kinds(say({ kind: 'unlock', call: 3, lock: 1 }))).toContain(kind)
+})
+
 test('the answer to a recall frees no lock that was lost after it', () => {
   const { put, say, send, ask, grant, lock } = holding()
   const second = ask(2)

@@ -6,6 +6,7 @@ import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { createNode } from '@holdfast/node'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
@@ -181,7 +182,7 @@ test('on standard input, the last lines of a program count, and its end frees it
   keeper.release()
 })
 
-test('a stopped agent tells its programs, and a new one takes the socket of a killed one', async () => {
+test('after --grace a stopped agent tells its programs, and a new one takes the socket of a killed one', async () => {
   const first = await listening()
   expect((await stat(first.path)).mode & 0o777).toBe(0o600)
   const second = run('--socket', first.path)
@@ -195,7 +196,7 @@ test('a stopped agent tells its programs, and a new one takes the socket of a ki
   ])
   first.child.kill('SIGKILL')
   await once(first.child, 'exit')
-  const { child, path } = await listening([], first.path)
+  const { child, path } = await listening(['--grace', '50ms'], first.path)
   const { call, next, socket } = await program(path)
   await call('request', { lock: 1, name: 'to the end' })
   const exit = once(child, 'exit')
@@ -206,16 +207,39 @@ test('a stopped agent tells its programs, and a new one takes the socket of a ki
   await expect(stat(path)).rejects.toThrow('ENOENT')
 })
 
-test('with --grace, a stopped agent serves until its last program has ended', async () => {
-  const { child, path } = await listening(['--grace', '10m'])
-  const [early, exit] = [await program(path), once(child, 'exit')]
+/** A stopped agent, which has said that it waits for its one holder. */
+async function stopping(...signals) {
+  const { child, path } = await listening()
+  const [holder, exit] = [await program(path, { name: 'py', pid: 77 }), once(child, 'exit')]
+  const name = `stop-${sockets}`
+  await holder.call('request', { lock: 1, name })
+  for (const signal of signals) child.kill(signal)
+  expect(String(await once(child.stderr, 'data'))).toContain(`"py" (pid 77) holds default/${name}`)
+  return { child, path, holder, exit, name }
+}
+
+test.for([
+  ['SIGTERM', 'SIGINT'],
+  ['SIGINT', 'SIGINT'],
+])('after %s and %s, the agent serves until no program holds a lock', async (signals) => {
+  const { child, path, holder, exit } = await stopping(...signals)
   child.kill('SIGTERM')
-  await once(child.stderr, 'data')
-  for (const { call, socket } of [early, await program(path)]) {
-    expect(await call('request', { lock: 1, name: 'grace' })).toMatchObject({ outcome: 'granted' })
-    socket.destroy()
-  }
+  const [late, idle] = [await program(path), await program(path)]
+  expect(await late.call('request', { lock: 1, name: 'late' })).toMatchObject({
+    outcome: 'granted',
+  })
+  for (const { call } of [holder, late])
+    expect(await call('unlock', { lock: 1 })).toMatchObject({ outcome: 'unlocked' })
+  expect(await idle.next()).toMatchObject({ kind: 'closed', reason: 'agent-stopped' })
   expect(await exit).toEqual([0, null])
+})
+
+test('a later Ctrl-C ends a stopped agent, and frees no lock early', async () => {
+  const { child, exit, name } = await stopping('SIGINT')
+  await delay(100) // The report has come 1 s after the first signal.
+  child.kill('SIGINT')
+  expect(await exit).toEqual([130, null])
+  expect(await locksOf(name)).toHaveLength(1)
 })
 
 test('--may-block-max limits how long a hung program keeps its lock', async () => {

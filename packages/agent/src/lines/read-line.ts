@@ -12,7 +12,9 @@ const KEY_SHOWN_MAX = 20
 const KINDS = [...FORMS.keys()].join(', ')
 /** Fields that are converted or renumbered for the session, instead of being passed through. */
 const TRANSLATED_FIELDS: ReadonlySet<string> = new Set(
-  'kind call lock parent holds inferred space spaceHex name nameHex start end value'.split(' '),
+  'kind call lock parent holds inferred scoped space spaceHex name nameHex start end value'.split(
+    ' ',
+  ),
 )
 
 /** Never throws: a line that the agent cannot use has the kind `wrong`. */
@@ -87,6 +89,7 @@ function callOf(fields: Fields, form: Form): CallLine {
     parent,
     holds,
     isInferred: fields['inferred'] as boolean | undefined,
+    isScoped: fields['scoped'] as boolean | undefined,
     space,
     name,
     params,

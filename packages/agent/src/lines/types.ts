@@ -4,7 +4,7 @@ import type { LockCall, LockMode, Outcome, RefusalCode } from '@holdfast/session
 
 export const PROTOCOL_VERSION = 1
 /** Rises with each addition that a client must know of before it uses it. */
-export const PROTOCOL_REVISION = 3
+export const PROTOCOL_REVISION = 4
 
 /** The calls that the agent runs with the client's high-level API. */
 export type RecipeKind = 'slot' | 'in-use' | 'lead' | 'run-once' | 'leader' | 'holders'
@@ -26,6 +26,8 @@ export interface CallLine {
   readonly holds: readonly number[] | undefined
   /** True if the program cannot prove that the holder of `holds` waits for this call. */
   readonly isInferred?: boolean | undefined
+  /** True if the lock covers a block or callback, whose end the program reports with `unlock`, even after a loss. */
+  readonly isScoped?: boolean | undefined
   readonly space: string | undefined
   /** Only in a call that begins a lock or a recipe. */
   readonly name: string | undefined

@@ -79,8 +79,21 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
   }
 
   deadline(): Instant | undefined {
-    const own = this.#phase === 'closed' ? this.#sublease.doubtUntil : this.#silentAt
+    const own = this.#phase === 'closed' ? this.#gate.reliedUntil : this.#silentAt
     return earliestOf(own, this.#gate.deadline())
+  }
+
+  /** True while a stop would take a lock from the program. */
+  get hasLocks(): boolean {
+    return this.#phase === 'serving' && this.#calls.hasLocks
+  }
+
+  get locks(): readonly ProgramLock[] {
+    return this.#calls.locks
+  }
+
+  get hello(): Hello | undefined {
+    return this.#hello
   }
 
   get #isOver(): boolean {
@@ -110,7 +123,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
     this.#review(now)
     if (!this.#gate.isEmpty) this.#gate.release(now)
     if (!this.#gate.isEmpty && this.#phase === 'serving') this.#sublease.recall()
-    if (this.#phase !== 'closed' || now < this.#sublease.doubtUntil) return
+    if (this.#phase !== 'closed' || now < this.#gate.reliedUntil) return
     this.#phase = 'finished'
     this.#put({ kind: 'finished' })
   }
@@ -121,7 +134,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
     else if (input.kind === 'unlocked') this.#calls.forget(input.lock)
     else if (input.kind === 'blocking')
       this.#write({ kind: 'blocking', lock: input.lock.own, mode: input.mode })
-    else if (input.kind === 'lost') this.#onLost(input.lock, input.why, now)
+    else if (input.kind === 'lost') this.#onLost(input, now)
     else if (input.kind === 'holder') this.#write(input)
     else if (input.kind === 'connected') {
       this.#phase = 'serving'
@@ -138,6 +151,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
 
   #onLine(line: ProgramLine, now: Instant): void {
     this.#lastLineAt = now
+    if (line.kind === 'unlock') this.#gate.onWorkEnded(line.lock)
     if (this.#phase === 'new') this.#onFirstLine(line)
     else if (line.kind === 'wrong') this.#refuse(line)
     else if (line.kind === 'ping') this.#sublease.onPing(line.sent, this.#holds, now)
@@ -175,7 +189,9 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
     this.#calls.onCompleted(open, result)
   }
 
-  #onLost(lock: ProgramLock, why: EndCause, now: Instant): void {
+  #onLost(input: Extract<AgentInput<Port>, { kind: 'lost' }>, now: Instant): void {
+    const { lock, why, numbers = [lock.number] } = input
+    if (lock.isHeld && lock.hasWork) this.#gate.awaitWork(lock, numbers, now) // A3
     this.#calls.forget(lock)
     this.#sublease.onLoss()
     this.#write({ kind: 'lost', lock: lock.own, ...why })
@@ -190,6 +206,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
   #onProgramGone(): void {
     this.#close({ reason: 'asked', detail: 'this program has closed its connection' })
     this.#sublease.clearOutstanding()
+    this.#gate.onWorkEnded()
   }
 
   #close(why: EndCause): void {

@@ -26,11 +26,24 @@ export class Calls {
   readonly #locks = new Map<number, ProgramLock>()
   /** The oldest comes first. */
   readonly #open = new Set<OpenCall>()
+  /** The open unlocks of held locks. That of a run keeps its lock for `atLeastMs`. */
+  readonly #unlocks = new Set<OpenCall>()
   #hasSession = false
   #isFinding = false
 
   constructor(put: (output: CallOutput) => void) {
     this.#put = put
+  }
+
+  /** True while the program has a lock, or is still unlocking one. */
+  get hasLocks(): boolean {
+    return this.heldCount + this.#unlocks.size > 0
+  }
+
+  /** The locks for which `hasLocks` is true. */
+  get locks(): readonly ProgramLock[] {
+    const held = [...this.#locks.values()].filter(({ isHeld }) => isHeld)
+    return [...new Set([...held, ...[...this.#unlocks].flatMap(({ lock }) => lock ?? [])])]
   }
 
   add(line: CallLine): void {
@@ -48,6 +61,9 @@ export class Calls {
     this.#open.add(open)
     if (lock !== undefined) lock.calls += 1
     if (lock !== undefined && isFirst(line)) lock.first = open
+    if (lock === undefined || line.kind !== 'unlock') return open
+    if (lock.isHeld) this.#unlocks.add(open)
+    if (line.params['subtree'] !== 'below') lock.hasWork = false
     return open
   }
 
@@ -76,7 +92,8 @@ export class Calls {
     return isHeld ? undefined : refused(`the parent ${parent} is no granted lock`)
   }
 
-  #newLock({ kind, lock: own = 0, parent: above = -1, space, name = '' }: CallLine): ProgramLock {
+  #newLock(line: CallLine): ProgramLock {
+    const { kind, lock: own = 0, parent: above = -1, space, name = '', isScoped = false } = line
     const parent = this.#locks.get(above)
     const resource = { space: space ?? parent?.resource.space ?? DEFAULT_SPACE, name }
     const recipe = kind === 'request' || kind === 'adopt' ? undefined : kind
@@ -89,6 +106,7 @@ export class Calls {
       first: undefined,
       calls: 0,
       isHeld: false,
+      hasWork: isScoped,
     }
     this.#locks.set(own, lock)
     return lock
@@ -143,6 +161,7 @@ export class Calls {
 
   #end(open: OpenCall, result: CallResult): void {
     if (!this.#open.delete(open)) return
+    this.#unlocks.delete(open)
     const { line, lock } = open
     if (lock !== undefined) lock.calls -= 1
     if (lock?.first === open) this.#onFirstEnded(lock, result)

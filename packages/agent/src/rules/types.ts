@@ -28,6 +28,8 @@ export interface ProgramLock {
   calls: number
   /** True from the line that grants the lock, until it is unlocked or lost. */
   isHeld: boolean
+  /** True for a `scoped` lock, until the program's `unlock` says that its work has ended. */
+  hasWork: boolean
 }
 
 export interface OpenCall {
@@ -68,7 +70,13 @@ export type AgentInput<Port> =
   | { readonly kind: 'blocking'; readonly lock: ProgramLock; readonly mode: LockMode }
   | ({ readonly kind: 'holder'; readonly call: number } & Holder)
   | { readonly kind: 'unlocked'; readonly lock: ProgramLock }
-  | { readonly kind: 'lost'; readonly lock: ProgramLock; readonly why: EndCause }
+  | {
+      readonly kind: 'lost'
+      readonly lock: ProgramLock
+      readonly why: EndCause
+      /** The session's ids for the locks of a recipe. */
+      readonly numbers?: readonly number[]
+    }
   | PortCommand<Port>
 
 export type CallOutput =

@@ -61,8 +61,9 @@ export class RecipeRun {
 
   #onLost({ reason, message }: LockLostError): void {
     if (this.#lock === undefined || this.locks.length === 0) return
+    const numbers = this.locks.flatMap(({ handle }: TaskLock) => handle?.number ?? [])
     this.locks = []
-    this.#emit({ kind: 'lost', lock: this.#lock, why: { reason, detail: message } })
+    this.#emit({ kind: 'lost', lock: this.#lock, why: { reason, detail: message }, numbers })
   }
 
   /** Takes the program's unlock or cancel. */

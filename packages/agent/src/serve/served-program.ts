@@ -15,7 +15,7 @@ import {
 } from '@holdfast/client/internal'
 import type { Instant } from '@holdfast/primitives'
 import { messageOf } from '@holdfast/primitives/internal'
-import type { SessionCall } from '@holdfast/session'
+import { type SessionCall, textOfName } from '@holdfast/session'
 import type { SessionPort, SessionPortEvents } from '@holdfast/session/internal'
 import { delay } from '@holdfast/transport/timers'
 import { endCauseOf } from '../lines/end-cause.ts'
@@ -50,6 +50,8 @@ const RETRY_MS = 250
 
 /** One program served by an agent, from its first line until it no longer relies on any lock. */
 export class ServedProgram {
+  /** Called after each step, with whether a stop would take a lock from the program. */
+  onStep: ((hasLocks: boolean) => void) | undefined
   readonly #wire: Wire
   readonly #options: AgentOptions
   readonly #now: () => Instant
@@ -71,6 +73,17 @@ export class ServedProgram {
     this.#machine = new AgentMachine(counts, this.#now(), options.mayBlockMsMax)
     this.#alarm = createAlarm(this.#now, this.#tick)
     this.#tick()
+  }
+
+  /** Names the program and its locks, for an operator. */
+  describe(): string {
+    const { hello, locks } = this.#machine
+    const pid = hello?.pid === undefined ? '' : ` (pid ${hello.pid})`
+    const [first] = locks.map(
+      ({ resource }) => `${textOfName(resource.space)}/${textOfName(resource.name)}`,
+    )
+    const more = locks.length > 1 ? ` and ${locks.length - 1} more` : ''
+    return `${JSON.stringify(hello?.name ?? 'program')}${pid} holds ${first}${more}`
   }
 
   /** Takes the next line of the program. */
@@ -117,6 +130,7 @@ export class ServedProgram {
       for (const output of outputs) this.#execute(output)
     this.#isExecuting = false
     this.#alarm.set(this.#machine.deadline())
+    this.onStep?.(this.#machine.hasLocks)
   }
 
   #execute(output: AgentOutput<SessionPort>): void {

@@ -2,6 +2,7 @@
  * Carries one program's lines over streams. Bounds its share of each event loop turn, and of the agent's
  * memory.
  */
+import { Socket } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
 import { queueMicrotask, setImmediate, setTimeout } from '@holdfast/transport/timers'
 import { LineReader } from './line-reader.ts'
@@ -28,7 +29,8 @@ export class StreamWire implements Wire {
   #unwritten = ''
   /** True while buffered lines wait for a later turn, or for the output to drain. */
   #isBehind = false
-  #hasEnded = false
+  /** Set at the end of the input. Reports that end to the program's state machine. */
+  #reportEnd: (() => void) | undefined
 
   constructor(input: Readable, output: Writable) {
     this.closed = this.#closed.promise
@@ -38,23 +40,28 @@ export class StreamWire implements Wire {
 
   serve(program: ServedProgram): void {
     this.#program = program
-    this.#input.on('end', this.#onEnd).on('error', ({ code, message }: NodeJS.ErrnoException) => {
-      // Only these errors prove that the program has closed its end.
-      if (code === 'ECONNRESET' || code === 'EPIPE') this.#onEnd()
-      else program.stop({ reason: 'connection-lost', detail: message })
-    })
+    const input = this.#input
+    // Anybody can reset a TCP connection, and Node.js may report that as an ordinary end.
+    const isTcp = input instanceof Socket && (input.connecting || input.localPort !== undefined)
+    // A Unix socket or a pipe is reset only when its other end is closed with unread lines.
+    const isLocal = input instanceof Socket && !isTcp
+    const onEnd = (isProof: boolean, detail = 'the connection has ended'): void => {
+      this.#reportEnd ??= isProof
+        ? () => program.onGone()
+        : () => program.stop({ reason: 'connection-lost', detail })
+      // The program's last unlock may carry a value, so buffered lines are handled first.
+      if (!this.#isBehind) this.#reportEnd()
+    }
+    input.on('end', () => onEnd(!isTcp)).on('close', () => onEnd(false))
+    input.on('error', ({ code, message }: NodeJS.ErrnoException) =>
+      onEnd(isLocal && (code === 'ECONNRESET' || code === 'EPIPE'), message),
+    )
     this.#output.on('error', () => undefined)
     this.#input.on('data', (chunk: Buffer) => {
       this.#reader.add(chunk)
       if (chunk.length > BYTES_PER_TURN) this.#resumeLater()
       else if (!this.#isBehind) this.#read()
     })
-  }
-
-  /** The program's last unlock may carry a value, so buffered lines are handled before the end of input. */
-  readonly #onEnd = (): void => {
-    this.#hasEnded = true
-    if (!this.#isBehind) this.#program?.onGone()
   }
 
   readonly #read = (): void => {
@@ -74,7 +81,7 @@ export class StreamWire implements Wire {
   }
 
   #onAllRead(): void {
-    if (this.#hasEnded) this.#program?.onGone()
+    this.#reportEnd?.()
     const wasBehind = this.#isBehind
     this.#isBehind = false
     if (this.#isCongested) this.#resumeLater()

@@ -78,7 +78,8 @@ export function createThinPrograms(environment: Environment): readonly Runner[] 
       latencyMs: random.pick(mayLose ? [0.1, 5, 50] : [0.1, 5]),
       note: (what: string, detail?: unknown) => checker.note(name, what, detail),
     }
-    return new ThinProgram(setup, { checker, random, turns, faults: mayLose ? PAIR_FAULTS : [] })
+    const faults = mayLose ? PAIR_FAULTS : []
+    return new ThinProgram(setup, { checker, random, turns, faults, scoped: at % 2 === 1 })
   })
   return mayLose ? [...programs, new Revoker(environment, all, shared, turns)] : programs
 }
@@ -88,6 +89,8 @@ interface ThinWorkload {
   readonly random: Random
   readonly turns: Turns
   readonly faults: readonly PairFault[]
+  /** The agent keeps a revoked lock until the program's unlock. */
+  readonly scoped: boolean
 }
 
 class ThinProgram implements Runner {
@@ -128,13 +131,13 @@ class ThinProgram implements Runner {
   }
 
   async #takeTurn(pair: AgentPair): Promise<void> {
-    const { checker, random, turns, faults } = this.#workload
+    const { checker, random, turns, faults, scoped } = this.#workload
     const { client, program: process } = pair
     const { request, share, unlock } = turns.draw(random)
     // A program does not learn which slots it has, so only their sum is checked.
     const name = share === undefined ? request.name : checker.newOwner(process.program)
     let entry: Entry<ThinLock> | undefined
-    const lock = await client.lock(request, (held) => {
+    const lock = await client.lock({ ...request, scoped }, (held) => {
       entry = { process, key: `${THIN_SPACE}/${name}`, lock: held, ...(share && { share }) }
       checker.enter(entry)
       if (share !== undefined) checker.assertWithinLimit(entry, share.slots)

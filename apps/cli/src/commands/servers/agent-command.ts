@@ -16,6 +16,10 @@ interface AgentFlags extends GlobalOptions {
   readonly sessionTimeout?: string
 }
 
+function limitOf(flag: string, time: string | undefined): number {
+  return time === undefined ? Infinity : parseDuration(flag, time)
+}
+
 export function addAgent(program: Command, onExitCode: (code: number) => void): void {
   withAccess(program.command('agent'))
     .description('serve programs in Python, Go, C and other languages')
@@ -27,7 +31,7 @@ export function addAgent(program: Command, onExitCode: (code: number) => void): 
     .option('--require-token', "give no program the agent's own rights")
     .option(
       '--grace <time>',
-      'after SIGTERM, serve on until no program is left, at most so long (default: 0)',
+      'after SIGTERM, wait at most so long for held locks (default: no limit)',
     )
     .option('--may-block-max <time>', 'cap the time that a silent program may ask for')
     .option('--session-timeout <time>', "lower the cluster's session timeout")
@@ -36,9 +40,8 @@ export function addAgent(program: Command, onExitCode: (code: number) => void): 
       if (path?.trim() === '') throw usageError('--socket is empty: give a path, or leave it out')
       if (path === undefined && (socketMode ?? grace) !== undefined)
         throw usageError(`${grace === undefined ? '--socket-mode' : '--grace'} needs --socket`)
-      const graceMs = parseDuration('--grace', grace ?? '0')
-      const mayBlockMsMax =
-        mayBlockMax === undefined ? Infinity : parseDuration('--may-block-max', mayBlockMax)
+      const graceMs = limitOf('--grace', grace)
+      const mayBlockMsMax = limitOf('--may-block-max', mayBlockMax)
       const rules = { requireToken, mayBlockMsMax, ...readSessionTimeout(flags.sessionTimeout) }
       const mode = socketMode ?? '600'
       const socket = path === undefined ? undefined : { path: resolve(readPath(path)), mode }

@@ -5,7 +5,6 @@ import type { Access } from '../../access/access.ts'
 import { dialOptionsOf } from '../../access/open-cluster.ts'
 import { EXIT } from '../../io/exit-code.ts'
 import { type Terminal, toJson } from '../../io/terminal.ts'
-import { after } from '../../io/timer.ts'
 import { listenOnSocket, type SocketOptions } from './agent-socket.ts'
 
 export interface AgentSetup {
@@ -19,60 +18,65 @@ export interface AgentSetup {
   readonly sessionTimeoutMs?: number
 }
 
+/** One stop may arrive twice, as from npm and through the process group. A later SIGINT is a person's. */
+const SAME_STOP_MS = 1_000
+
 export async function runAgent(setup: AgentSetup): Promise<number> {
   const { access, terminal, socket, graceMs, ...rules } = setup
   // The agent's objects are short-lived, so a larger young generation would only cost memory.
   setFlagsFromString('--semi-space-growth-factor=1')
   const options = { ...dialOptionsOf(access), addresses: access.addresses, ...rules }
-  await using agent = createAgent(options)
-  if (socket === undefined) await serveParent(agent, terminal)
-  else await serveSocket(agent, socket, graceMs, terminal)
+  const agent = createAgent(options)
+  const stop = async (): Promise<void> => {
+    await stopSignal()
+    const onWait = (message: string): void => terminal.tell(`${message}\nCtrl-C ends it now.`)
+    await agent.close({ drainMs: graceMs, onWait })
+  }
+  if (socket === undefined) await serveParent(agent, stop, terminal)
+  else await serveSocket(agent, socket, stop(), terminal)
   return EXIT.ok
 }
 
-async function serveParent(agent: Agent, terminal: Terminal): Promise<void> {
+async function serveParent(
+  agent: Agent,
+  stop: () => Promise<void>,
+  terminal: Terminal,
+): Promise<void> {
   const { stdin, stdout } = process
-  if (stdin.isTTY)
+  // Otherwise `main.ts` has made the agent ignore signals, and it ends with its parent.
+  if (stdin.isTTY) {
     terminal.tell('The agent reads lines of JSON here. To serve a machine, give --socket PATH.')
-  // `main.ts` has made a child agent ignore signals.
-  await Promise.race([agent.serve(stdin, stdout), ...(stdin.isTTY ? [stopSignal()] : [])])
+    void stop()
+  }
+  await agent.serve(stdin, stdout)
 }
 
 async function serveSocket(
   agent: Agent,
   options: SocketOptions,
-  graceMs: number,
+  stopped: Promise<void>,
   terminal: Terminal,
 ): Promise<void> {
-  const stopped = stopSignal()
-  const programs = new Set<Promise<unknown>>()
-  const server = await listenOnSocket(options, (socket) => {
-    const served: Promise<unknown> = agent.serve(socket, socket).then(() => programs.delete(served))
-    programs.add(served)
-  })
+  const server = await listenOnSocket(options, (socket) => void agent.serve(socket, socket))
   // A lack of descriptors must not cost the other programs their locks.
   server.on('error', ({ message }) => terminal.tell(`A program could not connect: ${message}`))
   const { path } = options
   terminal.print(terminal.json ? toJson({ socket: path }) : `The agent listens on ${path}`)
+  // The socket stays open meanwhile, because a holder may be waiting for a program that has yet to connect.
   await stopped
-  if (graceMs > 0 && programs.size > 0) {
-    terminal.tell('The agent waits for its programs to end. Another signal stops it now.')
-    await drain(programs, graceMs)
-  }
   server.close()
 }
 
-/** The socket stays open meanwhile, because a job in flight may still need its first lock. */
-async function drain(programs: ReadonlySet<Promise<unknown>>, graceMs: number): Promise<void> {
-  const late = Promise.withResolvers<void>()
-  const stopTimer = after(graceMs, late.resolve)
-  const allGone = async (): Promise<void> => {
-    for (const served of programs) await served
-  }
-  await Promise.race([allGone(), late.promise, stopSignal()])
-  stopTimer()
-}
-
-function stopSignal(): Promise<unknown> {
-  return new Promise((resolve) => process.once('SIGINT', resolve).once('SIGTERM', resolve))
+/** Resolves at the first signal. After a forced exit the nodes keep the locks until their leases expire. */
+function stopSignal(): Promise<void> {
+  return new Promise((resolve) => {
+    let firstAt: number | undefined
+    const onSignal = (signal: NodeJS.Signals): void => {
+      firstAt ??= performance.now()
+      if (signal === 'SIGINT' && performance.now() - firstAt >= SAME_STOP_MS)
+        process.exit(EXIT.interrupted)
+      resolve()
+    }
+    process.on('SIGINT', onSignal).on('SIGTERM', onSignal)
+  })
 }

@@ -40,16 +40,21 @@ func Connect(ctx context.Context, config *Config) (*Client, error) {
 	return client, nil
 }
 
-// Close ends all locks and calls, and waits for the end of a child agent.
+// Close refuses new calls, and ends the contexts of all locks. It waits, without
+// a limit, until each running [Work] has returned, and only then frees the locks
+// and ends a child agent. So inside a Work, write "go client.Close()".
 func (c *Client) Close() error {
 	c.mu.Lock()
 	if !isClosed(c.closed) {
 		close(c.closed)
 	}
-	if c.conn != nil {
-		c.conn.close(&LostError{"closed", "the program has closed its client"})
-	}
+	conn := c.conn
 	c.mu.Unlock()
+	if conn != nil {
+		conn.beginClose()
+		conn.awaitWork(reportWait)
+		conn.close(errClosing)
+	}
 	c.links.Wait()
 	return nil
 }
@@ -109,6 +114,7 @@ func (c *Client) present(ctx context.Context) (*connection, error) {
 	go func() {
 		defer c.links.Done()
 		<-conn.done
+		conn.awaitWork(func([]string) {}) // The end of the link frees the locks.
 		link.close()
 	}()
 	return conn, nil

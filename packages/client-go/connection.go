@@ -25,6 +25,7 @@ type connection struct {
 	greeted  chan struct{} // closed by the agent's hello, or by the end before it
 	refusal  error         // why no hello came
 	callsMax int
+	revision int
 
 	isActive     atomic.Bool // there are locks or calls
 	deadline     instant
@@ -37,18 +38,20 @@ type connection struct {
 	hasLapsed atomic.Bool // contexts have ended, and their locks must follow
 
 	// mu guards the rest, and each Lock. Only renew waits while holding it.
-	mu       sync.Mutex
-	in       string   // the start of a line
-	out      [][]byte // the lines for which the wire has had no room
-	flusher  *time.Timer
-	serial   int64 // the last number of a call or a lock
-	calls    map[int64]*call
-	locks    map[int64]*Lock
-	held     int           // the locks that were granted, and that the agent may still have
-	answered time.Duration // the latest ping that has a pong
-	alarm    *time.Timer
-	inDoubt  bool
-	ended    *LostError
+	mu        sync.Mutex
+	in        string   // the start of a line
+	out       [][]byte // the lines for which the wire has had no room
+	flusher   *time.Timer
+	serial    int64 // the last number of a call or a lock
+	calls     map[int64]*call
+	locks     map[int64]*Lock
+	held      int           // the locks that were granted, and that the agent may still have
+	answered  time.Duration // the latest ping that has a pong
+	alarm     *time.Timer
+	inDoubt   bool
+	work      map[*Lock]time.Duration // until when the end of the link waits for each lock's work
+	isClosing bool
+	ended     *LostError
 }
 
 // A call waits for its completion. Its settle runs before the next line is handled.
@@ -62,7 +65,7 @@ func open(link io.ReadWriter, config Config, now func() time.Duration) *connecti
 	c := &connection{
 		config: config, now: now, opened: now(), callsMax: 10_000,
 		greeted: make(chan struct{}), done: make(chan struct{}),
-		calls: map[int64]*call{}, locks: map[int64]*Lock{},
+		calls: map[int64]*call{}, locks: map[int64]*Lock{}, work: map[*Lock]time.Duration{},
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -161,6 +164,7 @@ var handlers = map[string]func(*connection, *reply){
 		if r.CallsMax > 0 {
 			c.callsMax = r.CallsMax
 		}
+		c.revision = r.Revision
 		c.greet(nil)
 	},
 	"recall": func(c *connection, r *reply) {
@@ -225,6 +229,10 @@ func (c *connection) start(m *message, settle func(*reply) error) <-chan error {
 	result := make(chan error, 1)
 	if c.ended != nil {
 		result <- c.ended
+		return result
+	}
+	if c.isClosing && m.Kind != "unlock" && m.Kind != "cancel" {
+		result <- errClosing
 		return result
 	}
 	c.isActive.Store(true)

@@ -45,6 +45,7 @@ type message struct {
 	Done        bool    `json:"done,omitempty"`
 
 	Inferred bool `json:"inferred,omitempty"`
+	Scoped   bool `json:"scoped,omitempty"`
 }
 
 func named(kind, space, name string) message {

@@ -14,6 +14,7 @@ type Lock struct {
 	name      string
 	useValue  bool
 	notifies  bool
+	isScoped  bool // a Work runs under it
 	blocking  chan Mode
 	turn      chan struct{} // has an element while a conversion is open
 	done      chan struct{} // closed when gone is set
@@ -115,12 +116,15 @@ func (l *Lock) release(m message) <-chan error {
 	c := l.conn
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.expire(); l.gone != nil {
+	c.expire()
+	if isKept := l.gone == errClosing && c.ended == nil; l.gone != nil && !isKept {
+		l.endLostWork()
 		result := make(chan error, 1)
 		result <- l.gone
 		return result
 	}
 	l.giveUp(ErrUnlocked)
+	l.limitWork(unlockPatience)
 	m.Kind, m.Lock = "unlock", l.id
 	// The deadline counts until the answer, so that nobody waits for a stopped agent.
 	return c.start(&m, func(r *reply) error {
@@ -221,7 +225,7 @@ func (l *Lock) giveUp(why error) {
 		l.interrupt(why)
 		close(l.blocking)
 	}
-	if l.gone == nil || l.gone == ErrUnlocked {
+	if l.gone == nil || l.gone == ErrUnlocked || l.gone == errClosing {
 		l.gone = why
 	}
 }
@@ -231,6 +235,10 @@ func (l *Lock) drop(why error) {
 	if l.conn.locks[l.id] == nil {
 		return
 	}
+	if l.gone == ErrUnlocked {
+		delete(l.conn.work, l)
+	}
+	l.limitWork(workPatience)
 	l.giveUp(why)
 	delete(l.conn.locks, l.id)
 	if l.granted {

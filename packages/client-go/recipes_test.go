@@ -66,13 +66,17 @@ func TestEachCycleHasOneVictim(t *testing.T) {
 	}
 }
 
-func TestWithLockUnlocksAfterAPanicAndReportsALoss(t *testing.T) {
+func TestWithLockUnlocksAfterAPanicAndReportsAClose(t *testing.T) {
 	a, b := twoClients(t)
 	func() {
 		defer func() { equal(t, recover(), "bug") }()
 		a.WithLock(background, t.Name(), nil, func(context.Context, *Lock) error { panic("bug") })
 	}()
-	is(t, b.WithLock(background, t.Name(), nil, func(context.Context, *Lock) error { return b.Close() }), ErrLost)
+	is(t, b.WithLock(background, t.Name(), nil, func(ctx context.Context, _ *Lock) error {
+		go b.Close()
+		<-ctx.Done()
+		return ctx.Err()
+	}), ErrClosed)
 }
 
 func TestAnElectionPassesOn(t *testing.T) {

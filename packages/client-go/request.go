@@ -3,6 +3,7 @@ package holdfast
 import (
 	"context"
 	"errors"
+	"math"
 	"time"
 )
 
@@ -35,12 +36,13 @@ func (c *Client) query(ctx context.Context, m message) (answer *reply, err error
 
 func (c *connection) request(ctx context.Context, name string, m message) (*Lock, error) {
 	l := &Lock{
-		conn: c, name: name, useValue: m.UseValue, notifies: m.Notify,
+		conn: c, name: name, useValue: m.UseValue, notifies: m.Notify, isScoped: m.Scoped,
 		blocking: make(chan Mode, 1), turn: make(chan struct{}, 1), done: make(chan struct{}),
 	}
 	m.Holds, m.Inferred = l.holds(ctx)
 	waits := !m.NoQueue
 	c.mu.Lock()
+	m.Scoped = m.Scoped && c.revision >= 4
 	// Near the agent's limit a request polls. To wait for room could hang: all
 	// the others may be waiting for a lock that this caller holds.
 	isCrowded := m.Kind == "request" && len(c.calls) >= c.callsMax*9/10
@@ -73,6 +75,9 @@ func (l *Lock) settleRequest(r *reply) error {
 		l.take(r)
 		l.granted = true
 		l.conn.held++
+		if l.isScoped {
+			l.conn.work[l] = math.MaxInt64
+		}
 	}
 	return l.gone
 }

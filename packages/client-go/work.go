@@ -7,6 +7,7 @@ import (
 )
 
 // Work runs under a lock. Its context ends with the caller's or with the lock.
+// After a revocation, others get the lock when it has returned, or after 10 s.
 // A call with that context is nested in this lock and in all around it.
 type Work func(ctx context.Context, lock *Lock) error
 
@@ -14,7 +15,9 @@ type Work func(ctx context.Context, lock *Lock) error
 // returns the error of work. If the lock was lost meanwhile, the error matches
 // [ErrLost], too. The context limits both the wait and the work.
 func (c *Client) WithLock(ctx context.Context, name string, options *Options, work Work) error {
-	lock, err := c.acquire(ctx, name, orZero(options).request(name, false))
+	m := orZero(options).request(name, false)
+	m.Scoped = true
+	lock, err := c.acquire(ctx, name, m)
 	if err != nil {
 		return describe("lock", name, err)
 	}
@@ -47,7 +50,7 @@ func (c *Client) RunOnce(ctx context.Context, name string, o RunOnceOptions, job
 		o.DueAt = time.Now()
 	}
 	m, atLeast := named("run-once", o.Space, name), o.AtLeast.Milliseconds()
-	m.AtLeastMs, m.DueAt = &atLeast, o.DueAt.UnixMilli()
+	m.AtLeastMs, m.DueAt, m.Scoped = &atLeast, o.DueAt.UnixMilli(), true
 	m.TakeOver, m.LeaveMark, m.ReturnEarly = o.TakeOver, o.LeaveMark, o.ReturnEarly
 	lock, err := c.acquire(ctx, name, m)
 	if errors.Is(err, ErrBusy) {
@@ -66,7 +69,10 @@ func (c *Client) RunOnce(ctx context.Context, name string, o RunOnceOptions, job
 func (l *Lock) runAndRelease(ctx context.Context, work Work, success message) error {
 	defer l.release(message{}) // for a panic
 	err := l.run(ctx, work)
-	if state := l.Check(); state != nil && !errors.Is(state, ErrUnlocked) {
+	state := l.Check()
+	// Close keeps the lock for the work, so it does not turn a success into a loss.
+	isHarmless := errors.Is(state, ErrUnlocked) || err == nil && errors.Is(state, errClosing)
+	if state != nil && !isHarmless {
 		if err == nil {
 			err = state
 		} else if !errors.Is(err, errors.Unwrap(state)) {

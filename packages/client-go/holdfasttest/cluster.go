@@ -8,10 +8,13 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -27,6 +30,8 @@ const supervisor = `"$@" & read -r line; kill -KILL $!; wait`
 type Cluster struct {
 	folder, token string
 	rival         *holdfast.Client
+	revoking      sync.Mutex
+	heard         atomic.Int64
 }
 
 // New starts a cluster that ends with the test. It ignores all HOLDFAST variables.
@@ -43,7 +48,11 @@ func New(t testing.TB) *Cluster {
 	c := &Cluster{folder: folder, token: hex.EncodeToString(secret)}
 	c.start(t, "node", "--name=test", "--quick-start", "--port=0", "--http-port=0",
 		"--data-dir="+c.path("data"), "--socket-path="+c.path("node"))
-	c.start(t, "agent", c.addressFlag(), "--socket="+c.path("agent"))
+	c.start(t, "agent", c.addressFlag(), "--socket="+c.path("behind"))
+	listener, err := net.Listen("unix", c.path("agent"))
+	must(t, err)
+	t.Cleanup(func() { listener.Close() })
+	go c.relay(listener)
 	if err := c.connectRival(); err != nil {
 		log, _ := os.ReadFile(c.path("log"))
 		t.Fatalf("holdfasttest: the cluster did not start: %v\n%s", err, log)
@@ -92,6 +101,8 @@ func (c *Cluster) MakeBusy(t testing.TB, name string, options *holdfast.Options)
 // ended. It fails the test if there is no holder. The scope may be nil.
 func (c *Cluster) MakeLost(t testing.TB, name string, scope *holdfast.Scope) {
 	t.Helper()
+	c.revoking.Lock()
+	defer c.revoking.Unlock()
 	holders, err := c.rival.Holders(context.Background(), name, scope)
 	must(t, err)
 	if len(holders) == 0 {
@@ -103,8 +114,22 @@ func (c *Cluster) MakeLost(t testing.TB, name string, scope *holdfast.Scope) {
 	}
 	release := c.command("holdfast", "release", c.addressFlag(), "--force", "--yes",
 		"--space=hex:"+hex.EncodeToString([]byte(space)), "hex:"+hex.EncodeToString([]byte(name)))
-	if output, err := release.CombinedOutput(); err != nil {
-		t.Fatalf("holdfasttest: holdfast release: %v\n%s", err, output)
+	var output strings.Builder
+	release.Stdout, release.Stderr = &output, &output
+	allHeard := c.heard.Load() + int64(len(holders))
+	must(t, release.Start())
+	defer release.Process.Kill()
+	ended := make(chan error, 1)
+	go func() { ended <- release.Wait() }()
+	for c.heard.Load() < allHeard {
+		select {
+		case err := <-ended:
+			if err != nil {
+				t.Fatalf("holdfasttest: holdfast release: %v\n%s", err, &output)
+			}
+			return
+		case <-time.After(20 * time.Millisecond):
+		}
 	}
 }
 

@@ -40,6 +40,7 @@ describe.skipIf(lacks('python3'))('with a cluster (needs python3)', () => {
   describe.skipIf(lacks('pytest'))('pytest (needs pytest)', { tags: 'slow' }, () => {
     test.concurrent.each([
       'test/test_processes.py',
+      'test/test_stops.py',
       'test/test_calls.py test/test_tasks.py test/test_unchanged.py test/test_waits.py',
       'test/test_rules.py test/test_decorator.py test/test_deadlocks.py test/test_reusable.py',
       'test/test_interrupts.py test/test_order.py',

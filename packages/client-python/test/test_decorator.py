@@ -1,22 +1,18 @@
 """Code that looks locked is locked, or raises at once."""
 
 import asyncio
-import cProfile
 import functools
 import gc
 import inspect
 import threading
 import warnings
-from concurrent.futures import Future, ThreadPoolExecutor
-from concurrent.futures import TimeoutError as FutureTimeout
-from contextlib import AsyncExitStack, ExitStack, asynccontextmanager, closing, contextmanager
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import AsyncExitStack, ExitStack, asynccontextmanager, contextmanager
 
 import pytest
 from conftest import PATIENCE, attempt, is_held
 
 from holdfast import Lock, LockLost, lock, semaphore
-
-pytestmark = pytest.mark.filterwarnings("ignore:the body of")
 
 
 def opaque(function):
@@ -41,9 +37,9 @@ def same(function):
     return function
 
 
-@pytest.fixture(params=[same, opaque, wrapped, instance, functools.partial])
+@pytest.fixture(params=[same, opaque, instance, functools.partial])
 def locked(request, name):
-    """The lock on top of another decorator. It must be free at the end."""
+    """The lock on a callable that declares no wrapper. It must be free at the end."""
     yield lambda function: lock(name)(request.param(function))
     assert attempt(name, timeout=PATIENCE) == "granted"
 
@@ -161,89 +157,39 @@ def test_a_function_that_delegates_to_a_generator_or_coroutine(locked, name):
     assert asyncio.run(locked(lambda: fetch(name))())
 
 
-def threaded(function):
-    thread = threading.Thread(target=function)
-    thread.start()
-    return thread
-
-
-@pytest.mark.parametrize("answer", [same, bool])
-@pytest.mark.parametrize("start", [threaded, lambda work: ThreadPoolExecutor().submit(work)])
-def test_a_decorator_runs_the_body_in_another_thread(locked, name, start, answer):
-    def work():
-        seen.set_result(go.wait(PATIENCE) and is_held(name))
-
-    go, seen = threading.Event(), Future()
-    locked(functools.wraps(work)(lambda: answer(start(work))))()
-    go.set()
-    assert seen.result(PATIENCE)
-
-
-@pytest.mark.parametrize("answer", [same, bool])
-def test_a_decorator_runs_the_body_as_a_task(locked, name, answer):
-    async def work(seen):
-        await asyncio.sleep(0.01)
-        seen.set_result(is_held(name))
-
-    async def spawn(*args):
-        return asyncio.ensure_future(work(*args))
-
-    async def main():
-        seen = [asyncio.Future() for _ in range(3)]
-        start = locked(functools.wraps(work)(lambda one: answer(asyncio.ensure_future(work(one)))))
-        start(seen[0])
-        start(seen[1])
-        await lock(name)(spawn)(seen[2])
-        return await asyncio.gather(*seen)
-
-    assert asyncio.run(main()) == [True] * 3
-
-
-def test_a_decorator_gives_up_on_its_body(locked, name):
-    def work():
-        seen.set_result(go.wait(PATIENCE) and is_held(name))
-
-    go, seen = threading.Event(), Future()
-    with pytest.raises(FutureTimeout):
-        locked(functools.wraps(work)(lambda: ThreadPoolExecutor().submit(work).result(0)))()
-    go.set()
-    assert seen.result(PATIENCE)
-
-
-def detached(function):
-    """It has neither `wraps` nor `*args`, and does not return its thread."""
-    return lambda later: bool(threaded(function)) if later else function()
-
-
-class Detached:
+class Task:
     def __init__(self, function):
-        self.function = function
+        functools.update_wrapper(self, function)
 
-    def __call__(self, later):
-        return detached(self.function)(later)
+    def __call__(self):
+        return self.__wrapped__()
 
 
-@pytest.mark.parametrize("history", ["none", "profiled", "direct call"])
+class Service:
+    @wrapped
+    def __call__(self):
+        pass
+
+
+@pytest.mark.parametrize("function", [rows, fetch, is_held])
 @pytest.mark.parametrize(
     "below",
     [
-        detached,
-        lambda work: functools.wraps(work)(detached(work)),
-        lambda work: opaque(detached(work)),
-        lambda work: functools.partial(lambda one, later: detached(one)(later), work),
-        Detached,
-        lambda work: Detached(work).__call__,
+        wrapped,
+        functools.cache,
+        functools.singledispatch,
+        Task,
+        lambda work: functools.partial(wrapped(work)),
+        lambda work: staticmethod(wrapped(work)),
+        lambda work: contextmanager(wrapped(work)),
+        lambda _: Service(),
+        lambda _: Service().__call__,
     ],
 )
-def test_above_another_decorator_it_warns_once(name, below, history, recwarn):
-    warnings.simplefilter("default")
-    ran = threading.Event()
-    work = lock(name)(below(lambda: ran.set()))
-    if history == "direct call":
-        work(False)
-    cProfile.Profile().runcall(work, True) if history == "profiled" else work(True)
-    assert ran.wait(PATIENCE)
-    assert [one.filename for one in recwarn if "above `def`" in str(one.message)] == [__file__]
+def test_above_a_declared_wrapper_it_is_refused(below, function):
+    for guard in (lock("a"), Lock("a"), semaphore("a", 1)):
+        with pytest.raises(TypeError, match="directly above `def`"):
+            guard(below(function))
 
 
 def test_directly_above_def_it_is_silent(name):
@@ -262,45 +208,16 @@ def test_directly_above_def_it_is_silent(name):
         yield sibling()
 
     warnings.simplefilter("error")
-    assert cProfile.Profile().runcall(work)
+    assert work()
     assert lock(name)(functools.partial(is_held, name))()
     with manager() as was_held:
         assert was_held
 
 
-def test_each_variant_of_a_generic_function(name):
-    generic = lock(name)(functools.singledispatch(lambda _: is_held(name)))
-    generic.register(int, lambda _: (yield is_held(name)))
-    assert (generic(""), list(generic(1))) == (True, [True])
-
-
-def test_a_class_locks_its_constructor_and_warns(name):
-    class Job:
-        def __init__(self):
-            self.was_held = is_held(name)
-
-    with pytest.warns(RuntimeWarning, match="only the constructor") as said:
-        make = lock(name)(Job)
-    assert (make().was_held, said[0].filename) == (True, __file__)
-
-
-def test_a_decorator_that_runs_its_coroutine(name):
-    async def work():
-        return is_held(name)
-
-    assert lock(name)(functools.wraps(work)(lambda: asyncio.run(work())))() is True
-
-
-def test_a_generator_inside_an_object_of_another_decorator(name):
-    def steps():
-        yield is_held(name)
-
-    def adapted(adapter):
-        return lock(name)(functools.wraps(steps)(lambda: adapter(steps())))()
-
-    assert list(adapted(enumerate)) == [(0, True)]
-    with adapted(closing) as inner:
-        assert next(inner)
+def test_a_class_is_refused():
+    for kind in (Service, functools.partial(Service)):
+        with pytest.raises(TypeError, match="methods of the class Service"):
+            lock("a")(kind)
 
 
 def test_methods_keep_their_kind(name):

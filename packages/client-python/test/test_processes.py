@@ -110,9 +110,9 @@ def test_a_slow_child_agent_makes_no_lock_look_busy_and_ends_first(name, program
         del os.environ["HOLDFAST_AGENT"]
         holdfast.COMMAND = ["sh", "-c", 'echo $$ >&2; sleep 2; exec holdfast "$0"']
         def hold():
-            with lock({name!r}, timeout=0):
+            with lock({name!r}, timeout=0) as held:
                 granted.set()
-                time.sleep({PATIENCE})
+                held.lost.wait()
         granted = threading.Event()
         threading.Thread(target=hold, daemon=True).start()
         print(granted.wait(60))

@@ -78,6 +78,7 @@ def accept(monkeypatch, name):
         server.listen()
         server.settimeout(PATIENCE)
         monkeypatch.setenv("HOLDFAST_AGENT", path)
+        monkeypatch.setattr(_connection, "WORK_WITHIN", 0)  # These blocks never end.
         configure(name=name)
         stack.callback(configure)
         yield lambda **more: stack.enter_context(contextlib.closing(Peer(server, **more)))

@@ -1,19 +1,15 @@
 """A deferred body makes nobody hang, and a wait that can end is no deadlock."""
 
 import asyncio
-import functools
 import itertools
 import queue
 import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from conftest import PATIENCE, attempt, in_thread, is_held
 
 from holdfast import Lock, LockDeadlock, lock
-
-pytestmark = pytest.mark.filterwarnings("ignore:the body of")
 
 
 @pytest.fixture(autouse=True)
@@ -59,24 +55,6 @@ def test_a_blocking_call_behind_a_waiting_task_of_its_loop(name):
         return attempt(name), await task
 
     assert finish(lambda: asyncio.run(main())) == ("LockDeadlock", None)
-
-
-def test_a_body_in_a_pool_nests_its_name(name):
-    with ThreadPoolExecutor() as pool:
-        in_pool = functools.wraps(attempt)(lambda: pool.submit(attempt, name))
-        assert lock(name)(in_pool)().result(PATIENCE) == "LockDeadlock"
-
-
-def test_a_decorator_that_starts_a_task_needs_no_await(name):
-    async def work(seen):
-        seen.set_result(is_held(name))
-
-    async def main():
-        seen = asyncio.Future()
-        lock(name)(functools.wraps(work)(lambda: asyncio.ensure_future(work(seen))))()
-        return await seen
-
-    assert finish(lambda: asyncio.run(main()))
 
 
 @pytest.mark.parametrize("how", ["method", "queue"])
@@ -143,15 +121,6 @@ def test_a_blocking_call_beside_a_task_that_holds(name):
 
     assert finish(lambda: asyncio.run(main(awaited))) == ("EX", "LockDeadlock", True)
     assert finish(lambda: asyncio.run(main(blocking))) == ("EX", "LockDeadlock", True)
-
-
-def test_a_generator_that_others_keep_stays_open(name):
-    @lock(name)
-    @functools.cache
-    def get():
-        return ((number, is_held(name)) for number in range(3))
-
-    assert [next(get(), None) for _ in range(2)] == [(0, True), (1, True)]
 
 
 @pytest.mark.filterwarnings("ignore:.*without the lock")

@@ -4,24 +4,23 @@ from __future__ import annotations
 
 import copy
 import functools
-import itertools
 import sys
 import threading
 import weakref
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
-from ._connection import Connection, Suspended
+from ._connection import EXITING, Connection, Runner, Suspended
 from ._deadlocks import Waiter
 from ._decorator import decorate
 from ._errors import failure
 from ._held import UNLOCK_WITHIN, AsyncHeld, Grant, Held, Receipt, end_of_wait
-from ._native import guarded
+from ._native import get_ident, guarded
 from ._notices import Notify, in_loop, in_threads
 from ._place import OwnExit, Place, place_of
-from ._program import open_connection, ready_connection
+from ._program import ready_connection
 from ._retry import Retry
-from ._suspended import FIRST_LOOK, is_work_of, watch_wait
+from ._suspended import FIRST_LOOK, watch_wait
 from ._terms import WHOLE, Fields, Rights, resource_json, wait_json
 from ._waiting import Steps, now, run, run_async, running_loop
 
@@ -128,33 +127,10 @@ class Block:
         other._requested = None
         return other
 
-    def _is_wanted_here(self) -> bool:
-        """Whether this program holds the lock, or waits for it."""
-        connection, resource = open_connection(), resource_json(self._name, self._space)
-        claims = list(connection.claims.values()) if connection else []
-        return any(claim.resource == resource for claim in claims)
-
     def _suspend(self, needs_caller: Callable[[], bool] | None) -> None:
         held = self._held
         if held and held._claim.connection and needs_caller and not self._on_blocking:
             held._claim.connection.suspended[held._number] = Suspended(held, needs_caller)
-
-    def _keep_for(self, futures: list[Any]) -> None:
-        """Keeps the lock until the futures, which run the body, are done."""
-        other = self._anew()
-        other._held, self._held = self._held, None
-        if other._held is not None:
-            other._held.hand_over()
-            other._held._claim.watch = None
-        other._suspend(lambda: any(map(is_work_of, futures)))
-        ended = itertools.count(1)
-
-        def on_done(_: object) -> None:
-            if next(ended) == len(futures):
-                other.__exit__(None, None, None)
-
-        for future in futures:
-            future.add_done_callback(on_done)
 
     def _acquire(
         self, kind: type[G], notify: Notify | None, place: Place, receipt: Receipt
@@ -167,11 +143,14 @@ class Block:
             what = f"this `{type(self).__name__}` of {self._name!r}"
             other = f", or use `{self._reusable}`" if self._reusable else ""
             raise RuntimeError(f"{what} is used: make one for each block{other}") from None
+        is_statement, owner, managers = place
         while True:
             connection = ready_connection() or (yield from retry.connect())
             held = self._requested = kind(self._name)
             held._uses_value, held._claim.resource = self._use_value, self._resource
             held._is_recipe, held._receipt = self._is_recipe, receipt
+            if owner:
+                held._claim.runner = Runner(self._name, get_ident(), running_loop())
             if notify is not None:
                 held._claim.on_blocking = functools.partial(notify, held)
                 connection.has_callbacks = True
@@ -180,7 +159,7 @@ class Block:
                 break
             if setback["kind"] == "closed":
                 yield from retry.pause(setback)
-        is_statement, owner, held._claim.managers = place
+        held._claim.managers = managers
         if notify is None:  # Otherwise the callback may unlock while the caller waits.
             held._belong_to(owner)
         if owner and "asyncio" in sys.modules and running_loop():
@@ -206,7 +185,7 @@ class Block:
             if held._is_async:
                 connection.waiting_tasks[held] = running_loop()
             holds = waiter.enter() if waiter else ""
-            body = request + holds + self._wait_json(left)
+            body = request + connection.scoped + holds + self._wait_json(left)
             call = guarded(connection.guard, held._request, connection, body)
             if waiter:
                 yield from waiter.refuse_own_lock(call, until)
@@ -254,6 +233,8 @@ class Block:
             call = held._give_up(more)
         if call is not None:
             yield call, now() + within
-        # The child of a fork leaves the lock to its parent, and the block without an error.
-        if kind is None and claim.fields is not None and claim.fields.get("reason") != "forked":
+        # The child of a fork leaves the lock to its parent, and the exit keeps it for the block.
+        cause = claim.fields
+        is_harmless = cause is None or cause is EXITING or cause.get("reason") == "forked"
+        if kind is None and not is_harmless:
             held.check()

@@ -13,6 +13,7 @@ from __future__ import annotations
 import _socket
 import itertools
 import json
+import math
 import os
 import sys
 import threading
@@ -38,8 +39,20 @@ TURN = 0.005
 LONG_NAP = 0.025
 #: How long a check in doubt keeps the GIL while it waits for a pong.
 PROBE = 0.05
+#: For how long a lost lock stays with a block that has not ended: one lease.
+WORK_WITHIN = 10.0
+#: Tells a block to end, while the agent still keeps its lock.
+EXITING: Fields = {"kind": "closed", "reason": "exit", "detail": "the program is ending"}
 
 _decode = json.JSONDecoder().raw_decode
+
+
+class Runner(NamedTuple):
+    """Where the `with` statement of a lock runs."""
+
+    name: str | bytes
+    thread: int
+    loop: Any
 
 
 class Claim(Answer):
@@ -57,9 +70,17 @@ class Claim(Answer):
     watch: Callable[[], object] | None = None
     #: The context managers around the block. Were they collected, they would unlock.
     managers: object = None
+    runner: Runner | None = None
+    _kept_until = math.inf
+
+    @property
+    def has_work(self) -> bool:
+        """Whether to free the lock now would do so under running work."""
+        return self.is_granted and not self.is_given_up and now() < self._kept_until
 
     def lose(self, why: Fields) -> None:
-        if not self.is_given_up and not self.is_lost:
+        if not self.is_given_up and (not self.is_lost or self.cause is EXITING):
+            self._kept_until = math.inf if why is EXITING else now() + WORK_WITHIN
             self.cause = why
             self.give(why)
             self.is_lost = True
@@ -155,6 +176,7 @@ class Connection:
         "next_number",
         "owners",
         "pid",
+        "scoped",
         "suspended",
         "waiters",
         "waiting_tasks",
@@ -175,6 +197,8 @@ class Connection:
         #: The waiting calls whose callers may hold other locks.
         self.waiters: dict[weakref.ref[Any], None] = {}
         self.is_greeted = False
+        #: The field with which the agent keeps a revoked lock until its unlock, if it knows that.
+        self.scoped = ""
         #: The agent's `hello`, or `end`.
         self.greeting = Answer()
         #: Why the connection has ended, as a line `closed`.
@@ -300,7 +324,7 @@ class Connection:
         return True
 
     def close(self, reason: str, detail: str) -> None:
-        """Marks all locks as lost, and only then lets the agent know."""
+        """Marks all locks as lost. The agent learns of it only when their work has ended."""
         guarded(self.guard, self._close, {"kind": "closed", "reason": reason, "detail": detail})
 
     def _close(self, why: Fields) -> None:
@@ -308,10 +332,22 @@ class Connection:
         for claim in list(self.claims.values()):
             claim.lose(end)
         self.end = end  # From here on, no thread looks at the clock.
+        if not self._has_work():
+            self.hang_up()
+        self.end_calls(end)
+
+    def end_calls(self, why: Fields) -> None:
+        """Needs the guard."""
+        for answer in [self.greeting, *self._calls.values()]:
+            answer.give(answer.fields or why)
+
+    def _has_work(self) -> bool:
+        return any(claim.has_work for claim in list(self.claims.values()))
+
+    def hang_up(self) -> None:
+        """Lets the agent free all locks."""
         with suppress(OSError):
             self.wire.channel.shutdown(_socket.SHUT_RDWR)
-        for answer in [self.greeting, *self._calls.values()]:
-            answer.give(answer.fields or end)
 
     def leave_to_parent(self) -> None:
         """In the child of a fork: drops the copy of the socket, and tells the agent nothing."""
@@ -396,6 +432,9 @@ class Connection:
             keepers.discard(get_ident())
 
     def _finish(self) -> None:
+        while self._has_work():
+            sleep(TURN)
+        guarded(self.guard, self.hang_up)
         guarded(self.guard, self.wire.channel.close)
         if self.child is not None:
             self.child.reap()
@@ -508,6 +547,7 @@ class Connection:
             release = f"0.{revision + 1}.0"
             self.close("refused", f"the agent runs Holdfast {release}, which is too old: {step}")
             return
+        self.scoped = ',"scoped":true' if revision >= 4 else ""
         self.is_greeted = True
         self.greeting.give(hello)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import _socket
+import atexit
 import os
 import sys
 from collections.abc import Sequence
@@ -11,11 +12,12 @@ from typing import NamedTuple
 import holdfast
 
 from ._child import Child
-from ._connection import Connection
+from ._connection import EXITING, Connection, Runner
 from ._errors import LockError
-from ._native import guarded, is_only_thread, new_rlock
+from ._native import get_ident, guarded, is_only_thread, keepers, new_rlock, sleep
 from ._settings import MAY_BLOCK, Settings
 from ._terms import check_seconds, check_text
+from ._waiting import now
 
 _settings = Settings()
 #: The socket of the test kit. It wins over the settings, so that no test reaches production.
@@ -25,6 +27,9 @@ connections: list[Connection] = []
 #: A fork waits for this lock, so that its child inherits no socket that the list lacks.
 #: Nothing under it may switch to another greenlet, which it would not keep out.
 _opening = new_rlock()
+_is_exiting = False
+#: When an exit that waits for blocks first says so, and how often after that.
+FIRST_REPORT, REPORT_EVERY = 5.0, 30.0
 
 
 def configure(
@@ -84,14 +89,14 @@ def ready_connection() -> Connection | None:
 def open_connection() -> Connection | None:
     for last in connections[-1:]:
         is_open = last.end is None and not last.is_retired and last.pid == os.getpid()
-        if is_open and not sys.is_finalizing():
+        if is_open and not _is_exiting and not sys.is_finalizing():
             return last
     return None
 
 
 def present_connection() -> Connection:
     """Opens that connection if need be. Its greeting may still be to come."""
-    if sys.is_finalizing():
+    if _is_exiting or sys.is_finalizing():
         raise LockError("no lock is granted while the interpreter shuts down: use `atexit`")
     unstarted: list[_ChildStart] = []
     try:
@@ -181,6 +186,55 @@ def _after_fork_in_child() -> None:
     _leave_all_to_parent()
 
 
+class _Drain:
+    """Tells the blocks of daemon threads to end, and waits for them.
+
+    Python releases its `atexit` handlers when all have run, and halts daemon threads after that.
+    So each handler may still take locks, or end such a thread by itself.
+    """
+
+    _is_due = False
+
+    def __call__(self) -> None:
+        self._is_due = True  # Not so for a handler that `multiprocessing` drops after a fork.
+
+    def __del__(self) -> None:
+        if self._is_due:
+            _drain()
+
+
+def _drain() -> None:
+    global _is_exiting
+    _is_exiting, report_at = True, now() + FIRST_REPORT
+    own = [one for one in connections if one.pid == os.getpid()]
+    if _signal_blocks(own):  # One of them may be waiting for another lock.
+        for connection in own:
+            guarded(connection.guard, connection.end_calls, EXITING)
+    while names := _signal_blocks(own):
+        if now() >= report_at:
+            report_at = now() + REPORT_EVERY
+            more = f" and {len(names) - 1} more" if names[1:] else ""
+            what = f"holdfast: the exit waits for the block of {names[0]!r}{more}."
+            print(what, "Let a daemon thread call `held.check()`.", sep="\n", file=sys.stderr)
+        sleep(0.005)
+
+
+def _signal_blocks(own: list[Connection]) -> list[str | bytes]:
+    """Returns the names of those that still run. Those of this thread never will."""
+    names: list[str | bytes] = []
+    threads = sys._current_frames().keys() - keepers - {get_ident()}
+
+    def runs(runner: Runner) -> bool:
+        return runner.thread in threads and (not runner.loop or runner.loop.is_running())
+
+    for connection in own:
+        for claim in list(connection.claims.values()):
+            if claim.runner and runs(claim.runner):
+                guarded(connection.guard, claim.lose, EXITING)
+                names += [claim.runner.name] if claim.has_work else []
+    return names
+
+
 class _Exit:
     """Frees the locks and waits for a child agent, when no code of the program can run any more.
 
@@ -204,6 +258,7 @@ class _Exit:
                 connection.child.reap()
 
 
+atexit.register(_Drain())
 vars(sys).setdefault("_holdfast_exits", []).append(_Exit())
 os.register_at_fork(
     before=_before_fork,

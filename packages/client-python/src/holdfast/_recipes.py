@@ -8,8 +8,7 @@ import time
 from collections.abc import Awaitable, Callable
 
 from ._block import Block
-from ._body import is_future
-from ._decorator import runner_of_result
+from ._decorator import is_future, runner_of_result
 from ._errors import LockBusy
 from ._held import UNLOCK_WITHIN, AsyncHeld, Held
 from ._terms import check_seconds, hex_of_name, wait_json

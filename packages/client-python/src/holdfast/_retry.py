@@ -11,7 +11,7 @@ from ._terms import Fields, check_seconds
 from ._waiting import Answer, Steps, now
 
 #: A call fails after its session has ended for one of these reasons.
-FINAL = ("refused", "unreachable", "revoked", "forked", "test")
+FINAL = ("refused", "unreachable", "revoked", "forked", "exit", "test")
 #: The pauses after sessions that have failed in a row. A call without a timeout then fails.
 PAUSES = (0.05, 0.1, 0.2, 0.4, 0.8, 1.6)
 #: A call with a timeout tries at least this often, until its time is up.

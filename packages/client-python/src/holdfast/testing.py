@@ -102,6 +102,7 @@ class Cluster:
             finally:
                 for connection in set(connections) - set(earlier):
                     connection.close("test", "the test has ended")
+                    connection.hang_up()
                 use_test_agent(None)
                 if Run.count > runs:
                     self.__exit__()  # The mark of a run would outlive its test.

@@ -2,9 +2,8 @@
  * A whole Holdfast node. `embed` and `createNode` run one in this process.
  */
 
-export type { EmbeddedCluster, EmbedOptions, LazyEmbedOptions } from './embed/embed.ts'
+export type { EmbeddedCluster, EmbedOptions, LazyEmbedOptions, StopSignal } from './embed/embed.ts'
 export { embed } from './embed/embed.ts'
-export type { StopSignal } from './embed/signals.ts'
 export type { GatewayLimits } from './gateway/gateway.ts'
 export type { NodeLimits } from './machine/index.ts'
 export type { NodeErrorCode } from './options/errors.ts'

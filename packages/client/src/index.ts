@@ -53,6 +53,7 @@ export {
   ValueFormatError,
 } from './base/errors.ts'
 export type { Name, RangeLike, ResourceAddress } from './base/name.ts'
+export { onStopSignal } from './base/stop-signals.ts'
 export { type CloseOptions, type Cluster, createCluster } from './cluster/cluster.ts'
 export { connect, createClient } from './cluster/connect.ts'
 export type { ClientOptions, ConnectOptions } from './cluster/connect-options.ts'

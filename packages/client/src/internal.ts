@@ -5,8 +5,9 @@
 
 export type { SessionClock } from './base/guarded-clock.ts'
 export { createGuardedClock, systemClock } from './base/guarded-clock.ts'
+export { watchSignals } from './base/stop-signals.ts'
 export { type Alarm, createAlarm, timeoutClock } from './base/waiting.ts'
-export { createLazyCluster } from './cluster/cluster.ts'
+export { createLazyCluster, ownShutdown } from './cluster/cluster.ts'
 export { connectAsAdmin, connectOnBehalf, type Sessions } from './cluster/connect.ts'
 export { TUNING } from './cluster/connect-options.ts'
 export { readAddresses } from './connection/addresses.ts'

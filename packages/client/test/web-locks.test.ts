@@ -16,7 +16,7 @@ beforeEach(async () => {
   ;[here, there] = clusters.map((cluster) => webLocks(cluster)) as [LockManager, LockManager]
 })
 afterEach(async () => {
-  await Promise.all(clusters.map((cluster) => cluster.close()))
+  await Promise.all(clusters.map((cluster) => cluster.close({ drainMs: 0 })))
 })
 
 /** Holds a lock until `release` is called. */

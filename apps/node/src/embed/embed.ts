@@ -1,6 +1,7 @@
 /** Embeds Holdfast in a service: an in-process node and a session on it, with a shared lifetime. */
 
 import type { CloseOptions, Cluster } from '@holdfast/client'
+import { ownShutdown, watchSignals } from '@holdfast/client/internal'
 import { plainOptions } from '@holdfast/primitives/internal'
 import type { Store } from '@holdfast/store'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
@@ -12,8 +13,10 @@ import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
 import type { LocalConnectOptions, LocalNode, Node } from '../run/create-node.ts'
 import { deferredNode } from './deferred-node.ts'
 import { reuseOrStart } from './reuse.ts'
-import { closeAtSignals, isStopSignal, type StopSignal } from './signals.ts'
 import { startNode } from './start-node.ts'
+
+/** A signal that asks a process to stop. */
+export type StopSignal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGQUIT' | 'SIGUSR2' | 'SIGBREAK'
 
 /** The options of `createNode`, plus session and shutdown options. */
 export type EmbedOptions = (StoreNodeOptions | NodeOptions) & {
@@ -22,11 +25,12 @@ export type EmbedOptions = (StoreNodeOptions | NodeOptions) & {
   /** Ends deadlocks of nested calls with `LockDeadlockError`, as that option of `connect` does. Default false. */
   readonly detectDeadlocks?: boolean
   /**
-   * The signals that close the cluster, such as `['SIGTERM', 'SIGINT']`. The signal then ends the process, unless the
-   * program has a handler of its own for it. Default: none, and no handler is installed.
+   * The signals that close the cluster, such as `['SIGTERM', 'SIGINT']`. The signals of all locks abort, and the
+   * locks stay until the program has unlocked them. The signal then ends the process, unless the program has a handler
+   * of its own for it. Default: none.
    */
   readonly closeOn?: readonly StopSignal[]
-  /** How long running work may go on under its locks after a signal of `closeOn`, in ms: see `close`. Default 0. */
+  /** The `drainMs` of `close`, for a signal of `closeOn`. Default: no limit. */
   readonly drainMs?: number
   /**
    * Timeout for the graceful shutdown in `close`, in ms. After it the node stops abruptly, as in a crash.
@@ -60,9 +64,9 @@ export type LazyEmbedOptions = Omit<EmbedOptions & StoreNodeOptions, 'store'> & 
 export interface EmbeddedCluster extends Cluster {
   /** The node of this process. */
   readonly embedded: Node
-  /** Lets running work end first, as `close` of any cluster does with `drainMs`. */
+  /** The same with a time limit for running work. */
   close(options: CloseOptions | undefined): Promise<void>
-  /** Releases this program's locks and shuts the node down gracefully. Never rejects. Idempotent. */
+  /** Closes as any cluster does, and then shuts the node down gracefully. Never rejects. Idempotent. */
   close(): Promise<void>
 }
 
@@ -88,29 +92,39 @@ async function start(
   onEnd: () => void,
 ): Promise<EmbeddedCluster> {
   const { connect, closeOn = [], leaveMs = LEAVE_MS, thread = true, ...rest } = options
-  const { detectDeadlocks = false, drainMs = 0, ...ofNode } = rest
+  const { detectDeadlocks = false, drainMs, ...ofNode } = rest
   checkOwnOptions(closeOn, leaveMs, thread, detectDeadlocks)
-  if (!Number.isFinite(drainMs) || drainMs < 0)
+  if (drainMs !== undefined && !(Number.isFinite(drainMs) && drainMs >= 0))
     throw new NodeError('drainMs: the value must be a number of ms', { code: 'bad-options' })
   const node = await nodeFor(ofNode, thread)
   const cluster = await node
-    .connect({ detectDeadlocks, trackWork: drainMs > 0, ...connect })
+    .connect({ detectDeadlocks, trackWork: closeOn.length > 0, ...connect })
     .catch(async (error: unknown) => {
       await node.close()
       throw error
     })
-  const closeSession = cluster.close.bind(cluster)
-  let closing: Promise<void> | undefined
-  const close = async (how?: CloseOptions): Promise<void> => {
+  let leaving: Promise<void> | undefined
+  const shutDown = ownShutdown(cluster, async () => {
+    leaving ??= leave(node, leaveMs)
+    await leaving
     unwatch()
+  })
+  const closeSession = cluster.close.bind(cluster)
+  const close = async (how?: CloseOptions): Promise<void> => {
     onEnd()
     await closeSession(how)
-    closing ??= leave(node, leaveMs)
-    await closing
   }
   void node.stopped.then(onEnd)
-  const unwatch = closeAtSignals(closeOn, () => close({ drainMs }))
+  const stop = (): Promise<void> => {
+    onEnd()
+    return shutDown(drainMs)
+  }
+  const unwatch = watchSignals({ signals: closeOn, stop })
   return Object.assign(cluster, { embedded: node, close })
+}
+
+function isStopSignal(value: unknown): value is StopSignal {
+  return typeof value === 'string' && /^SIG(TERM|INT|HUP|QUIT|USR2|BREAK)$/.test(value)
 }
 
 async function nodeFor(

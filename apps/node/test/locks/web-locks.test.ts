@@ -18,7 +18,7 @@ beforeAll(async () => {
   await first.request('first', () => undefined)
 })
 afterAll(async () => {
-  await Promise.all(clusters.map((cluster) => cluster.close()))
+  await Promise.all(clusters.map((cluster) => cluster.close({ drainMs: 0 })))
   await memory.close()
 })
 

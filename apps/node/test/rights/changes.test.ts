@@ -35,6 +35,7 @@ test.for([0, 9_000])('a function gives the token of each new session (%i)', asyn
   await using operator = await node.connect()
   await operator.revoke(lock.handle.session)
   await expect.poll(() => lock.held).toBe(false)
+  lock.release()
   expect((await cluster.lockspace('billing').acquire('x')).held).toBe(true)
 })
 
@@ -75,6 +76,7 @@ test('a removed user hears of the loss before the next holder is granted', async
   const removed = await as('billing')
   const lock = await removed.lockspace('shared').acquire('x')
   const next = (await as('payroll')).lockspace('shared').request('x', () => lock.signal.reason)
+  lock.signal.onabort = () => lock.release()
   await change([payroll])
   expect(await next).toMatchObject({
     reason: 'revoked',
@@ -147,4 +149,23 @@ test('each node names the members whose files differ from its own', async () => 
   expect(sessions).toContainEqual(
     expect.objectContaining({ node: 'n1', program: expect.objectContaining({ user: 'billing' }) }),
   )
+})
+
+test.for(['lock', 'session'])('a revoked %s is freed when its work has ended', async (what) => {
+  const { as, node } = await startTeams([billing, payroll])
+  await using operator = await node.connect()
+  const [holder, rival] = [await as('billing'), await as('payroll')]
+  const steps: string[] = []
+  let next: unknown
+  const work = holder.lockspace('shared').request('x', async ({ handle, signal }) => {
+    next = rival.lockspace('shared').request('x', () => steps.push('rival'))
+    const told = new Promise((resolve) => signal.addEventListener('abort', resolve))
+    await operator.revoke(what === 'lock' ? `${handle.session}#${handle.number}` : handle.session)
+    await told
+    await new Promise((resolve) => setTimeout(resolve, 300))
+    steps.push('rolled back')
+  })
+  await expect(work).rejects.toMatchObject({ reason: 'revoked' })
+  await next
+  expect(steps).toEqual(['rolled back', 'rival'])
 })

@@ -1,4 +1,5 @@
 import { AsyncResource } from 'node:async_hooks'
+import { isGeneratorObject } from 'node:util/types'
 
 /**
  * Runs a callback, which may be asynchronous. Its error goes to `onError`, because no caller could catch it.
@@ -58,4 +59,12 @@ export function inSequence(first: (() => void) | undefined, second: () => void):
     first()
     second()
   }
+}
+
+/** Returns the result of a callback. Throws `TypeError` for a generator, whose body would run after the unlock. */
+export function unlessGenerator<Result>(result: Result): Result {
+  if (typeof result !== 'object' || !isGeneratorObject(result)) return result
+  throw new TypeError(
+    'the callback is a generator, which would run after the unlock: take the lock inside it, with `await using`',
+  )
 }

@@ -11,6 +11,8 @@ import type { LockReport, NodeStatus, SessionEnd, SessionReport } from '@holdfas
 import { inContext } from '../base/callbacks.ts'
 import { checkedOptions } from '../base/check-options.ts'
 import { type Name, nameOf } from '../base/name.ts'
+import { deferStopSignals } from '../base/stop-signals.ts'
+import { timeoutClock } from '../base/waiting.ts'
 import type { DialBranch } from '../connection/direct.ts'
 import { lockOptions, OF_PURGE } from '../lock/option-names.ts'
 import { type Lockspace, NamedLockspace, type PurgeOptions } from '../lockspace/lockspace.ts'
@@ -19,6 +21,7 @@ import {
   type OpenLockspaceOptions,
   openLockspace,
 } from '../lockspace/open-lockspace.ts'
+import type { DrainRules } from '../manager/drain.ts'
 import { type Callbacks, SessionManager } from '../manager/session-manager.ts'
 import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
 import { pagesOf } from '../session/lists.ts'
@@ -27,7 +30,10 @@ import { type LockQuery, listLocks } from './lock-list.ts'
 
 /** How to close a cluster. */
 export interface CloseOptions {
-  /** How long running work may go on under its locks, in ms. Default 0. */
+  /**
+   * Lets running work go on without a signal for this many ms, also under locks from `acquire`. Then its locks are
+   * freed, even if it still runs. Default: the work is signalled at once, and has no limit.
+   */
   readonly drainMs?: number
 }
 
@@ -106,13 +112,13 @@ export interface Cluster extends AsyncDisposable {
    * does not trigger it. Returns a function that removes the callback.
    */
   onClosed(callback: (end: SessionEnd) => unknown): () => void
-  /**
-   * Shuts down gracefully. New and waiting calls reject with `SessionClosedError`, unless running work needs them, and
-   * the signals of leaders abort. The session ends when all callbacks have ended and all locks are released, or
-   * after `drainMs`. See `trackWork` and `asRunningWork` for calls that a callback does not await directly.
-   */
+  /** The same with a time limit: see `drainMs`. */
   close(options: CloseOptions | undefined): Promise<void>
-  /** Ends the session and frees its locks, even those of running work. Later calls reject with `SessionClosedError`. Idempotent. */
+  /**
+   * Aborts the signal of each running callback, waits until all have returned, and then ends the session. That frees
+   * the locks from `acquire`, too. New and waiting calls reject with `SessionClosedError`, unless a callback needs
+   * them: see `trackWork` and `asRunningWork`. A callback may await `close`: the session then ends after it. Idempotent.
+   */
   close(): Promise<void>
 }
 
@@ -151,8 +157,22 @@ export function clusterOf(manager: SessionManager): Cluster {
   return new ConnectedCluster(manager)
 }
 
+/** Closes at a stop signal. The program has not asked for that, so it also waits for the locks from `acquire`. */
+type Shutdown = (drainMs: number | undefined) => Promise<void>
+
+/** For the owner of an embedded node: each close of the cluster ends with `after`. */
+export function ownShutdown(cluster: Cluster, after: () => Promise<void>): Shutdown {
+  return ConnectedCluster.ownShutdown(cluster, after)
+}
+
+function rulesOf(drainMs: number | undefined, isAtSignal: boolean): DrainRules {
+  if (drainMs !== undefined) return { limitMs: drainMs, signalsWork: false, awaitsAcquired: true }
+  return { limitMs: Infinity, signalsWork: true, awaitsAcquired: isAtSignal }
+}
+
 class ConnectedCluster implements Cluster {
   readonly #manager: SessionManager
+  #afterClose: (() => Promise<void>) | undefined
 
   constructor(manager: SessionManager) {
     this.#manager = manager
@@ -224,11 +244,31 @@ class ConnectedCluster implements Cluster {
   }
 
   async close(given?: CloseOptions): Promise<void> {
-    const options = checkedOptions(isCloseOptions, closeOptionsIn(given), '`close`')
-    const { drain } = this.#manager
-    if (options.drainMs) await drain.wait(options.drainMs)
-    drain.isCancelled = true
+    const { drainMs } = checkedOptions(isCloseOptions, closeOptionsIn(given), '`close`')
+    await this.#close(rulesOf(drainMs, false))
+  }
+
+  /** See `ownShutdown`. */
+  static ownShutdown(cluster: Cluster, after: () => Promise<void>): Shutdown {
+    const own = cluster as ConnectedCluster
+    own.#afterClose = after
+    return (drainMs) => own.#close(rulesOf(drainMs, true))
+  }
+
+  async #close(rules: DrainRules): Promise<void> {
+    const { drain, tasks } = this.#manager
+    const waits = rules.limitMs > 0 && (rules.awaitsAcquired || tasks.size > 0 || drain.hasBegun)
+    if (!waits && this.#afterClose === undefined) return await this.#endSession()
+    const [since, onEnd] = [timeoutClock.now(), deferStopSignals()]
+    const end = (): Promise<void> => this.#endSession().finally(onEnd)
+    if (!waits || (await drain.wait(rules, since, true))) await end()
+    else void drain.wait(rules, since, false).then(end)
+  }
+
+  async #endSession(): Promise<void> {
+    this.#manager.drain.isOver = true
     await this.#manager.close()
+    await this.#afterClose?.()
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -246,8 +286,8 @@ class ConnectedCluster implements Cluster {
 function closeOptionsIn(given: CloseOptions | undefined): CloseOptions {
   if (typeof given !== 'object' || given === null) return {}
   const isLiteral = Object.getPrototypeOf(Object.getPrototypeOf(given) ?? given) === null
-  const { drainMs = 0 } = given
-  return isLiteral ? given : { drainMs }
+  const { drainMs } = given
+  return isLiteral ? given : { ...(drainMs !== undefined && { drainMs }) }
 }
 
 /** Registers a callback, bound to the current async context. A callback registered twice runs once. */

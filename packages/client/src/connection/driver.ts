@@ -132,7 +132,8 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
 
   /** Call this when the machine has ended. While it still delivers its `close`, it has a deadline. */
   protected stop(): void {
-    this.#isStopping = this.#machine.deadline() !== undefined
+    // Outputs that are still to be carried out may have that `close`.
+    this.#isStopping = this.isExecuting || this.#machine.deadline() !== undefined
     if (this.#isStopping) return
     this.#closing.abort()
     for (const connection of [...this.#ports.keys()]) this.#hangUp(connection)

@@ -2,7 +2,6 @@
 import { valueMove } from '@holdfast/lock-engine/internal'
 import type { Millis } from '@holdfast/primitives'
 import { type Check, visible, worded } from '@holdfast/primitives/internal'
-import { setTimeout } from '@holdfast/transport/timers'
 import { textOfResource } from '../base/errors.ts'
 import { timeoutClock } from '../base/waiting.ts'
 import type { Lock } from './lock.ts'
@@ -10,11 +9,11 @@ import type { LockRecord } from './lock-record.ts'
 
 /** The node may still refuse an unlock that is under way, so the limit is checked again. */
 const RECHECK_MS: Millis = 100
-/** The time for a callback to react to its signal. */
-const HUNG_MS: Millis = 1_000
-const HUNG = `a callback outlasts its maxHoldMs.
-Its lock is released, but its call stays pending until the callback ends.
-Pass the lock's signal to the work that the callback awaits.`
+/** How long work may take to obey its signal: the longest session lease. */
+const LEASE_MS: Millis = 10_000
+const HUNG = `work outlasts its maxHoldMs.
+It has ignored its signal for a whole lease, so its lock is released under it.
+Pass the lock's signal to the work, and unlock when that has ended.`
 /** The connections that have had the warning. */
 const warned = new WeakSet<object>()
 const INVALIDATE = { invalidate: true }
@@ -54,21 +53,24 @@ export function startHoldLimit(lock: Lock, maxHoldMs: Millis = Infinity): () => 
   return lift
 }
 
-/** Invariant: the signal aborts before the unlock is sent, so before anyone else can be granted. */
+/** Invariant: the unlock is sent only when the work has ended, or one lease after its signal. */
 function expire(lock: LockRecord, maxHoldMs: Millis): void {
   const wrote = valueMove(lock.mode ?? 'NL', 'NL') === 'write'
-  lock.heardLost({
-    reason: 'revoked',
-    detail: `held for longer than its maxHoldMs of ${maxHoldMs}`,
+  const stopWaiting = timeoutClock.wait(LEASE_MS, () => {
+    warnOfHungWork(lock)
+    lock.endUse()
   })
-  // As after any loss, the value block of a writer is not valid. The unlock of a subtree cannot say that.
-  // None waits for an answer, because the program may unlock the parent next.
-  for (const flags of wrote ? [BELOW, INVALIDATE, WHOLE] : [WHOLE]) void lock.unlock(flags)
-  setTimeout(() => warnIfHung(lock), HUNG_MS).unref()
+  const detail = `held for longer than its maxHoldMs of ${maxHoldMs}`
+  lock.revoke({ reason: 'revoked', detail }, () => {
+    stopWaiting()
+    // As after any loss, the value block of a writer is not valid. The unlock of a subtree cannot say that.
+    // None waits for an answer, because the program may unlock the parent next.
+    for (const flags of wrote ? [BELOW, INVALIDATE, WHOLE] : [WHOLE]) void lock.unlock(flags)
+  })
 }
 
 /** The call cannot reject instead: its caller may count on the callback having ended by then. */
-function warnIfHung(lock: LockRecord): void {
+function warnOfHungWork(lock: LockRecord): void {
   const { tasks } = lock.home.host
   if (warned.has(tasks) || !tasks.hasTaskOf(lock)) return
   warned.add(tasks)

@@ -121,6 +121,10 @@ export class KeptLock implements KeptLockLink {
     return this.#use
   }
 
+  get isInUse(): boolean {
+    return this.#use?.isInUse === true
+  }
+
   endUse(): boolean {
     const stays = this.#uses?.endUse() === true
     if (stays) this.#use = undefined

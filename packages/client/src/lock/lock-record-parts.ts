@@ -41,6 +41,8 @@ export interface Extras {
   /** The conversions that have no answer yet. */
   conversions?: Extract<LockCall, { readonly kind: 'convert' }>[]
   onEnd?: () => void
+  /** Frees a lock that has outlasted its `maxHoldMs`. */
+  onUnused?: (() => void) | undefined
   controller?: AbortController | undefined
   /** How many unlocks have no answer yet. */
   unlocksPending?: number

@@ -183,6 +183,46 @@ export class LockRecord implements LockHandle, LockListener {
     return this.#phase === 'granted' && !this.#isUnlocking && this.home.isLeaseValid()
   }
 
+  get isInUse(): boolean {
+    if (this.#phase !== 'granted') return this.#extras?.onUnused !== undefined
+    return this.lastMode !== 'NL' && !this.#isUnlocking
+  }
+
+  /** Reports the loss of this lock and those below it, and ends their waiting calls. `free` runs at `endUse`. */
+  revoke(end: LockEnd, free: () => void): void {
+    this.#ensureExtras().onUnused = free
+    for (const lock of [this, ...this.#descendants]) {
+      if (lock.#phase === 'requested' || lock.pendingConversions > 0) void lock.cancel()
+      lock.heardLost(end)
+    }
+  }
+
+  /** The program has unlocked a lost lock, so the work under it has ended. */
+  endUse(): void {
+    const free = this.#extras?.onUnused
+    this.#endUseBelow()
+    this.#extras?.treeNode?.leave()
+    if (this.#extras !== undefined) this.#extras.onUnused = undefined
+    free?.()
+    this.home.onUnused(this.number)
+  }
+
+  /** A node refuses the unlock of a parent while it has a lost lock below it. */
+  #endUseBelow(): void {
+    for (const lock of this.#descendants.toReversed())
+      if (typeof lock.#phase !== 'string' && !this.home.host.tasks.hasTaskOf(lock)) lock.endUse()
+  }
+
+  get #descendants(): readonly LockRecord[] {
+    return (this.#extras?.treeNode?.descendants ?? []) as readonly LockRecord[]
+  }
+
+  /** Asks the work under a held lock to stop. */
+  askToStop(reason: Error): void {
+    void this.signal
+    this.#extras?.controller?.abort(reason)
+  }
+
   /** True while an unlock of this lock, or of a subtree that has it, waits for its answer. */
   get #isUnlocking(): boolean {
     return this.#unlocksPending > 0 || this.#extras?.treeNode?.isUnlockingAbove === true
@@ -253,6 +293,7 @@ export class LockRecord implements LockHandle, LockListener {
   }
 
   unlock(flags: UnlockFlags = {}): Promise<Completion> {
+    if (typeof this.#phase !== 'string' && flags.subtree !== 'below') this.endUse()
     return this.#callAndWait({
       ...lockOptions(flags, OF_UNLOCK),
       kind: 'unlock',
@@ -295,6 +336,7 @@ export class LockRecord implements LockHandle, LockListener {
   ): void {
     const call = withOwnValue(given)
     const givesUp = call.kind === 'unlock' && call.subtree !== 'below'
+    if (givesUp && this.#extras?.treeNode !== undefined) this.#endUseBelow()
     if (givesUp) this.#ensureExtras().unlocksPending = this.#unlocksPending + 1
     const goesDown = call.kind === 'convert' && this.#noteConversion(call)
     // A use in which the program converts, cancels or unlocks a kept lock is its last.
@@ -395,7 +437,7 @@ export class LockRecord implements LockHandle, LockListener {
     // A loss stays: another one follows `leave` with `discard`, and an unlock follows `maxHoldMs`.
     if (typeof this.#phase === 'string') this.#phase = phase
     this.#extras?.onEnd?.()
-    this.#extras?.treeNode?.leave()
+    if (!wasGranted || loss === undefined) this.#extras?.treeNode?.leave()
     if (wasGranted) traceEnd(this, this.lastMode, loss)
     this.abortSignal()
   }

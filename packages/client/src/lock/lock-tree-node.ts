@@ -34,6 +34,11 @@ export class LockTreeNode {
     return this.#unlocksAbove > 0
   }
 
+  get descendants(): readonly TreeLock[] {
+    const below = [...(this.#below ?? [])]
+    return below.flatMap((treeNode) => [treeNode.#lock, ...treeNode.descendants])
+  }
+
   /** Call this when the lock has ended, or its request has failed. */
   leave(): void {
     if (this.#above !== undefined) this.#above.#below?.remove(this)

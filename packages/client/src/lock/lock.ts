@@ -213,6 +213,7 @@ export class GrantedLock implements Lock {
     const { handle } = this
     const onGone = (): void => end(handle.lostError() ?? this.#errorIfUnwritten(options))
     if (handle.lostError() !== undefined || handle.isUnlocked) {
+      handle.endUse()
       onGone()
       return
     }

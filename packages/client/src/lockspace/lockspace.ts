@@ -1,4 +1,5 @@
 import { textOfName } from '@holdfast/session'
+import { unlessGenerator } from '../base/callbacks.ts'
 import { assertCallback, assertObject, rejecting } from '../base/check-options.ts'
 import { sharedSymbol } from '../base/copies.ts'
 import { LockDeniedError, LockLostError } from '../base/errors.ts'
@@ -259,7 +260,7 @@ async function runBody<Result>(this: Task, body: LockBody<Result>, granted: Lock
   try {
     const result = await startBody(partsOf(lock), () => callIn(this, body, lock))
     assertNotLost(lock)
-    return result
+    return unlessGenerator(result)
   } catch (error) {
     throw errorOfBody(error, [lock])
   } finally {

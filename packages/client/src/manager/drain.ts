@@ -1,14 +1,18 @@
 /**
- * The wait of `close({ drainMs })`. *Work* is a task, or a lock in use in a mode above NL.
+ * The wait of `close`. *Work* is a task, or a lock in use in a mode above NL.
  *
  * A drain polls, so calls pay nothing for it before it begins. It waits for all work, also for what it has let
  * begin. So a wrong verdict on a call may fail that call or prolong the drain, but unlocks nothing early.
  */
+import type { Instant, Millis } from '@holdfast/primitives'
+import { visible } from '@holdfast/primitives/internal'
 import { delay } from '@holdfast/transport/timers'
 import type { CallWatcher } from '../base/call-watcher.ts'
-import { SessionClosedError } from '../base/errors.ts'
+import { SessionClosedError, textOfResource } from '../base/errors.ts'
 import { timeoutClock } from '../base/waiting.ts'
+import { partsOf } from '../lock/joint-lock.ts'
 import type { KeptLock } from '../lock/kept-locks.ts'
+import type { Lock } from '../lock/lock.ts'
 import type { LockRecord } from '../lock/lock-record.ts'
 import { awaitingAmong, type RunningTasks, type Task } from '../session/running-tasks.ts'
 import type { Session } from '../session/session.ts'
@@ -17,6 +21,21 @@ import type { Session } from '../session/session.ts'
 export const DESPITE_DRAIN: unique symbol = Symbol.for('holdfast.despiteDrain')
 
 const POLL_MS = 20
+const WARN_AFTER_MS = 5_000
+const NAMED_MAX = 5
+const STILL_WAITING = `close() waits for running work.
+Its locks stay until it has ended. Let the work stop at its lock's signal.
+The work holds:`
+
+/** How a drain treats running work. */
+export interface DrainRules {
+  /** When the locks are freed, whatever runs. */
+  readonly limitMs: Millis
+  /** With false the work learns nothing before the limit. */
+  readonly signalsWork: boolean
+  /** With false, a lock that belongs to no callback is freed with the session. */
+  readonly awaitsAcquired: boolean
+}
 
 interface Host {
   readonly tasks: RunningTasks
@@ -25,16 +44,21 @@ interface Host {
 }
 
 export class Drain {
-  /** The tasks and lock handles that a drain does not wait for. */
+  /** The lock handles that a drain does not wait for. */
   readonly ignored: WeakSet<object> = new WeakSet()
   /** The owners that had a lock when the drain began. */
   readonly owners: Set<string> = new Set()
   hasBegun = false
-  isCancelled = false
+  isOver = false
   readonly #host: Host
   readonly #begun = new AbortController()
   /** The locks that belonged to no task when the drain began. */
   #acquired: readonly LockRecord[] = []
+  /** The locks of tasks. A recipe may still use one after its callback. */
+  readonly #ofTasks = new Set<LockRecord>()
+  /** The tasks that await `close`, and their locks. */
+  readonly #ofCallers = new WeakSet<object>()
+  #warnAt: Instant = Infinity
 
   constructor(host: Host) {
     this.#host = host
@@ -45,21 +69,50 @@ export class Drain {
     return this.#begun.signal
   }
 
-  /** Resolves when no work is left, after `limitMs`, or when it is cancelled. */
-  async wait(limitMs: number): Promise<void> {
-    const since = timeoutClock.now()
-    if (!this.hasBegun) this.#begin()
-    for (let waitedMs = 0; waitedMs < limitMs && !this.isCancelled; ) {
+  /**
+   * Resolves with true when no work is left, at the limit, or when the session has ended. A callback that awaits
+   * `close` cannot end before it. So with `skipsCallers` it resolves with false when only those are left.
+   */
+  async wait(rules: DrainRules, since: Instant, skipsCallers: boolean): Promise<boolean> {
+    if (!this.hasBegun) this.#begin(rules)
+    for (let waitedMs = 0; waitedMs < rules.limitMs && !this.isOver; ) {
+      this.#watchWork(rules)
       await delay(POLL_MS)
-      const tasks = this.#host.tasks.all()
-      // A callback that awaits `close` cannot end before it.
-      for (const task of awaitingAmong(tasks))
-        for (const own of [task, ...handlesOf(task)]) this.ignored.add(own)
-      if (tasks.every((task) => this.ignored.has(task)) && this.#locks().next().done) return
+      if (!this.#hasWork(rules, skipsCallers)) return this.#host.tasks.size === 0
       waitedMs = timeoutClock.now() - since
       // Otherwise a lock that is never released would let new work begin right before the limit.
-      if (waitedMs > limitMs / 2) this.#acquired = []
+      if (waitedMs > rules.limitMs / 2) this.#acquired = []
     }
+    return true
+  }
+
+  /** Call this after an `await`, so that the stack leads to the callers of `close`. */
+  #hasWork(rules: DrainRules, skipsCallers: boolean): boolean {
+    const tasks = this.#host.tasks.all()
+    for (const task of skipsCallers ? awaitingAmong(tasks) : [])
+      for (const own of [task, ...handlesOf(task)]) this.#ofCallers.add(own)
+    const isWork = (one: object): boolean => !(skipsCallers && this.#ofCallers.has(one))
+    if (tasks.some(isWork)) return true
+    for (const lock of this.#awaited(rules)) if (isWork(lock)) return true
+    return false
+  }
+
+  #watchWork(rules: DrainRules): void {
+    for (const lock of this.#host.tasks.all().flatMap(handlesOf)) this.#ofTasks.add(lock)
+    for (const lock of rules.signalsWork ? this.#awaited(rules) : [])
+      lock.askToStop(this.signal.reason)
+    if (timeoutClock.now() < this.#warnAt) return
+    this.#warnAt = Infinity
+    const names = Array.from(this.#awaited(rules), ({ resource }) => textOfResource(resource))
+    const more = names.length > NAMED_MAX ? [`and ${names.length - NAMED_MAX} more`] : []
+    const detail = [...names.slice(0, NAMED_MAX).map(visible), ...more].join('\n') || 'lost locks'
+    process.emitWarning(STILL_WAITING, { type: 'HoldfastCloseWarning', detail })
+  }
+
+  #awaited({ awaitsAcquired }: DrainRules): Iterable<LockRecord> {
+    if (awaitsAcquired) return this.#locks()
+    const isLeft = (lock: LockRecord): boolean => !lock.isUnlocked && !lock.lostError()
+    return [...this.#ofTasks].filter((lock) => isLeft(lock) && !this.ignored.has(lock))
   }
 
   /** Work under `acquire` is no task, so nothing shows its calls. Any `acquire` of another name may be one. */
@@ -69,10 +122,11 @@ export class Drain {
     )
   }
 
-  #begin(): void {
+  #begin({ awaitsAcquired }: DrainRules): void {
     this.hasBegun = true
+    this.#warnAt = timeoutClock.now() + WARN_AFTER_MS
     const ofTasks = new Set(this.#host.tasks.all().flatMap(handlesOf))
-    const locks = [...this.#locks()]
+    const locks = awaitsAcquired ? [...this.#locks()] : [...ofTasks]
     this.#acquired = locks.filter((lock) => !ofTasks.has(lock))
     for (const { owner } of locks) if (owner !== undefined) this.owners.add(owner)
     for (const call of this.#host.watcher.all()) call.onDrain?.()
@@ -89,6 +143,8 @@ export class Drain {
   }
 }
 
-function handlesOf({ locks }: Task): readonly object[] {
-  return locks.flatMap(({ handle }) => handle ?? [])
+function handlesOf({ locks }: Task): readonly LockRecord[] {
+  return locks
+    .flatMap((lock) => partsOf(lock as Lock))
+    .flatMap(({ handle }) => (handle as LockRecord) ?? [])
 }

@@ -71,6 +71,8 @@ export class SessionManager implements SessionHost {
   failure: ConnectError | undefined
   /** With true `next` outlasts the retry budget while no node is up, as a request does. */
   waitsForNodes = false
+  /** The ended sessions whose locks stay for running work. */
+  #ending: readonly Session[] = []
   #options: ClusterOptions
   #dialBranch: DialBranch | undefined
   readonly #clock: SessionClock
@@ -257,6 +259,7 @@ export class SessionManager implements SessionHost {
     // A lease that has expired unnoticed is the true reason for the loss of its locks.
     for (const session of this.sessions) session.isLeaseValid()
     this.step(() => this.machine.close())
+    for (const session of this.#ending) session.close()
     this.reporter.stop()
     await this.#dialing
   }
@@ -344,6 +347,7 @@ export class SessionManager implements SessionHost {
     this.sessions = [...this.sessions, session]
     session.onEnd(() => {
       this.sessions = this.sessions.filter((one) => one !== session)
+      this.#ending = [...this.#ending, session].filter(({ machine }) => machine.awaitsWork)
     })
     // The machine handles a session that ends before it opens.
     session

@@ -9,7 +9,7 @@ import type { LockBody } from '../lockspace/lockspace.ts'
 export interface HoldOptions extends WaitOptions {
   /**
    * How long the caller may hold its locks, in ms from when it has all of them. Then the signal aborts with
-   * `LockLostError`, and the client releases them. Default: no limit.
+   * `LockLostError`. The client releases them when the work has ended, or one lease later. Default: no limit.
    */
   readonly maxHoldMs?: number
 }

@@ -52,8 +52,8 @@ export interface ClusterOptions {
    */
   readonly detectDeadlocks?: boolean
   /**
-   * Gives each callback an async context, so that `close({ drainMs })` refuses none of its calls behind a timer or a job
-   * queue. Before Node.js 24 that slows each `await` while a callback runs. Default false; true in `embed` with `drainMs`.
+   * Gives each callback an async context, so that `close` refuses none of its calls behind a timer or a job
+   * queue. Before Node.js 24 that slows each `await` while a callback runs. Default false; true in `embed` with `closeOn`.
    */
   readonly trackWork?: boolean
   /** Gets the error of a callback, because no caller could catch it. Default: a process warning. */

@@ -14,6 +14,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Instant } from '@holdfast/primitives'
 import { Queue, type Queued } from '@holdfast/primitives/internal'
+import { unlessGenerator } from '../base/callbacks.ts'
 import { rejecting } from '../base/check-options.ts'
 import { sharedValue } from '../base/copies.ts'
 import { timeoutClock } from '../base/waiting.ts'
@@ -250,14 +251,14 @@ export async function runTask<Result>(
   body: () => Result | PromiseLike<Result>,
 ): Promise<Result> {
   try {
-    return await callIn(this, body, undefined)
+    return unlessGenerator(await callIn(this, body, undefined))
   } finally {
     endTask(this)
   }
 }
 
 /**
- * Runs `calls` as a part of work that already holds a lock, so that `close({ drainMs })` refuses none of them. That
+ * Runs `calls` as a part of work that already holds a lock, so that `close` refuses none of them. That
  * lasts until its promise settles. Use it where the call is made: inside the listener, or the job of a queue.
  */
 export function asRunningWork<Result>(calls: () => Result | PromiseLike<Result>): Promise<Result> {

@@ -100,4 +100,6 @@ async function takeAway(
   }
   for (const [session, locks] of held) node.revoke(Number(session), locks)
   await new Promise((resolve) => setImmediate(resolve))
+  // As after the expiry of a lease, the next holder does not wait for the work.
+  for (const [session, locks] of held) node.free(Number(session), locks)
 }

@@ -86,7 +86,7 @@ export class TestNode {
     }
   }
 
-  /** Revokes locks, as an operator does. The engine frees them once the program has acknowledged that. */
+  /** Revokes locks, as an operator does. The engine frees them at `free`, or once the program has given them up. */
   revoke(session: number, locks: readonly number[]): void {
     for (let from = 0; from < locks.length; from += REVOKED_MAX) {
       const some = locks.slice(from, from + REVOKED_MAX)
@@ -94,12 +94,15 @@ export class TestNode {
     }
   }
 
+  free(session: number, locks: readonly number[]): void {
+    this.#put({ kind: 'locks-revoked', session, locks })
+  }
+
   #take(session: number, call: SessionCall): void {
     if (call.kind === 'ping') this.#ping(session, call)
     else if (call.kind === 'introduce') this.#programs.set(session, { name: call.name })
     else if (call.kind === 'close') this.#end(session)
-    else if (call.kind === 'give-up')
-      this.#put({ kind: 'locks-revoked', session, locks: call.locks })
+    else if (call.kind === 'give-up') this.free(session, call.locks)
     else if (call.kind === 'query' && call.what === 'status') {
       this.#emit(session, {
         kind: 'report',

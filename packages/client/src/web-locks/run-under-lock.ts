@@ -1,4 +1,4 @@
-import { ContextAbortController } from '../base/callbacks.ts'
+import { ContextAbortController, unlessGenerator } from '../base/callbacks.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { LockRecord } from '../lock/lock-record.ts'
 import { beginTask, callIn, endTask, type Task } from '../session/running-tasks.ts'
@@ -51,42 +51,50 @@ interface EarlierCalls {
  * stolen; `lock.signal` tells the callback.
  */
 export async function runUnderLock(
-  held: Lock,
+  lock: Lock,
   request: LockRequest,
   earlier: EarlierCalls,
 ): Promise<unknown> {
-  await using lock = held
+  let running: Promise<unknown> | undefined
+  // A lost lock stays at its node until the callback has ended. Only a thief does not wait for that.
+  await using _ = {
+    [Symbol.asyncDispose]: async () => {
+      const release = (): void => lock.release()
+      if (record.lostError() && running) void running.then(release, release)
+      else await lock[Symbol.asyncDispose]()
+    },
+  }
+  const [theft, record] = [new ContextAbortController(), lock.handle as LockRecord]
   // The lock may have been lost since its grant. In that case the callback does not run.
   lock.assertHeld()
   request.signal?.throwIfAborted()
-  const [theft, record] = [new ContextAbortController(), lock.handle as LockRecord]
   record.abortAtLoss(theft)
-  lock.onBlocking((wanted) => {
-    if (wanted === 'EX') theft.abort(stolen(request.name))
-  })
+  // `close` aborts the signal, too, but leaves the lock to the callback.
+  const { promise: breaking, reject } = Promise.withResolvers<never>()
+  const steal = (): void => {
+    theft.abort(stolen(request.name))
+    reject(theft.signal.reason)
+  }
+  record.onEnd(() => record.lostError() && reject(record.lostError()))
+  lock.onBlocking((wanted) => wanted === 'EX' && steal())
   const { signal } = theft
   async function run(this: Task): Promise<unknown> {
     try {
-      return await callIn(
-        this,
-        (web) => runCallback(request, web),
-        new WebLock(request, signal, lock),
-      )
+      const web = new WebLock(request, signal, lock)
+      return unlessGenerator(await callIn(this, () => runCallback(request, web), undefined))
     } finally {
       endTask(this)
       const queued = earlier.thief()
       if (queued !== undefined) {
         // The `steal` request gets the lock ahead of the waiters.
         await queued
-        theft.abort(stolen(request.name))
+        steal()
       }
     }
   }
-  const breaking = new Promise((_, reject) => {
-    signal.addEventListener('abort', () => reject(signal.reason))
-  })
   try {
-    const result = await Promise.race([breaking, run.call(beginTask([lock]))])
+    running = run.call(beginTask([lock]))
+    const result = await Promise.race([breaking, running])
     lock.assertHeld()
     return result
   } finally {

@@ -6,7 +6,7 @@ import { createEngineNode } from '../support/engine-node.ts'
 afterEach(() => vi.useRealTimers())
 
 test.each([{}, { keep: true }, { mode: 'PR' }, { owner: 'job' }])(
-  'a hung task with %j is told at its limit, and then another program is granted',
+  'a hung task with %j is told at its limit, and another program is granted one lease later',
   async (options) => {
     vi.useFakeTimers()
     await using cluster = await testCluster()
@@ -23,6 +23,9 @@ test.each([{}, { keep: true }, { mode: 'PR' }, { owner: 'job' }])(
     expect(lock.held).toBe(true)
     await vi.advanceTimersByTimeAsync(1)
     expect(() => lock.assertHeld()).toThrow('maxHoldMs of 1000')
+    await vi.advanceTimersByTimeAsync(9_999)
+    expect((await cluster.locks()).map(({ queue }) => queue).sort()).toEqual(['granted', 'waiting'])
+    await vi.advanceTimersByTimeAsync(1)
     expect(await wasTold).toBe(true)
     hang.resolve()
     await expect(ending).rejects.toMatchObject({ name: 'LockLostError', reason: 'revoked' })
@@ -53,8 +56,9 @@ test('the limit frees children, ends a conversion, and leaves the value invalid'
   const converting = parent.convert('EX').catch(({ name }) => name)
   const told = once(child.signal, 'abort')
   await vi.advanceTimersByTimeAsync(100)
-  const next = await space.acquire('a', { mode: 'PR', useValue: true })
   await told
+  parent.release()
+  const next = await space.acquire('a', { mode: 'PR', useValue: true })
   expect([await converting, child.held, next.value.valid]).toEqual(['LockLostError', false, false])
 })
 

@@ -41,7 +41,11 @@ test.each([...holders, lead])('%s takes its options first or last', async (_, op
 test.each(holders)('%s counts maxHoldMs from when it has all locks', async (_, options, call) => {
   const busy = await cluster.makeBusy('s', 'a/2')
   const entered = Promise.withResolvers()
-  void call({ ...options, maxHoldMs: 100 }, (held) => new Promise(() => entered.resolve(held)))
+  const work = Promise.withResolvers()
+  const ending = call({ ...options, maxHoldMs: 100 }, (held) => {
+    entered.resolve(held)
+    return work.promise
+  })
   await vi.advanceTimersByTimeAsync(500)
   await busy.unlock()
   const { signal } = await entered.promise
@@ -49,6 +53,9 @@ test.each(holders)('%s counts maxHoldMs from when it has all locks', async (_, o
   expect(signal.aborted).toBe(false)
   await vi.advanceTimersByTimeAsync(1)
   expect(signal.reason.message).toContain('maxHoldMs')
+  expect(await cluster.locks()).not.toHaveLength(0)
+  work.resolve()
+  await expect(ending).rejects.toThrow('maxHoldMs')
   expect(await cluster.locks()).toHaveLength(0)
 })
 

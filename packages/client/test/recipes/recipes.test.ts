@@ -215,7 +215,7 @@ describe('an election', () => {
       .catch(() => undefined)
     expect(await next()).toBe('second')
     const afterDeath = next()
-    await cluster.close()
+    await cluster.close({ drainMs: 0 })
     expect(await afterDeath).toBe('nobody')
     await news.return?.()
   })
@@ -304,7 +304,7 @@ describe('runOnce', () => {
       runOnce(standby, 'nightly', next, options),
     ]
     await turn()
-    await cluster.close()
+    await cluster.close({ drainMs: 0 })
     expect((await Promise.all(waiting)).toSorted()).toEqual([false, true])
     expect(next).toHaveBeenCalledOnce()
     // The next night begins afresh, when the node has read the last unlocks.

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { handOver } from '../../src/index.ts'
@@ -104,7 +105,7 @@ test.each([
   ['loss', (slot, cluster) => cluster.makeLost('s', slot.name)],
   ['conversion', (slot) => slot.convert('NL')],
   ['hand-over', (slot) => handOver(slot, { withinMs: 20 })],
-  ['maxHoldMs', () => undefined, 20],
+  ['maxHoldMs', (slot) => once(slot.signal, 'abort').then(() => slot.release()), 20],
 ])('lets the next caller in after a slot ends by %s', async (_, end, maxHoldMs = 600_000) => {
   await using cluster = await testCluster()
   const two = semaphore(cluster.lockspace('s'), 'x', { slots: 2 })

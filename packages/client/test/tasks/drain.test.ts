@@ -218,7 +218,7 @@ test('a callback that awaits close waits only for the others', async () => {
   expect(await stateOf(closing)).toBe('open')
   work.finish()
   await work.done
-  await expect(closing).rejects.toMatchObject({ code: 'lock-lost' })
+  await expect(closing).resolves.toBeUndefined()
 })
 
 test('a wrong option closes nothing', async () => {

@@ -25,6 +25,8 @@ export interface LockListener {
   readonly resource?: { readonly space: string; readonly name: string }
   /** The id of the parent lock. Used for a lock that is added by `hold`. */
   readonly parentNumber?: number | undefined
+  /** True while work may run under the lock. After a revocation it is then freed only at the input `unused`. */
+  readonly isInUse?: boolean
   /** The lock blocks a request in this mode. */
   heardBlocking(wanted: LockMode): void
   /** The program has unlocked the lock, or a lock above it. */

@@ -43,7 +43,11 @@ export interface SessionMachineOptions {
 }
 
 /** An `event` or `disconnected` without a connection is about the session as a whole. */
-export type RoutedInput = SessionInput | ConnectionInput
+export type RoutedInput =
+  | SessionInput
+  | ConnectionInput
+  /** The work under a lost lock has ended. */
+  | { readonly kind: 'unused'; readonly lock: number }
 /** Here a `send` names its connection. */
 export type RoutedOutput = SessionOutput | ConnectionOutput
 

@@ -31,6 +31,8 @@ import {
   nextPingAt,
   pingInterval,
   pingIntervalWithoutLease,
+  REVOKED_MAX,
+  TIMEOUT_MS_MAX,
 } from '../model/limits.ts'
 import type { SessionEvent } from '../model/messages.ts'
 import { FailoverManager } from '../route/failover.ts'
@@ -43,7 +45,7 @@ import type {
   SessionMachine,
   SessionMachineOptions,
 } from './machine-interface.ts'
-import { giveUp } from './revocation.ts'
+import { DelayedReleases, inUseAmong, withDescendants } from './revocation.ts'
 
 /** Events that stay in order behind a grant that waits for a valid lease. */
 type Parked = Event<'completion' | 'blocking' | 'lost' | 'space'>
@@ -74,6 +76,7 @@ export class RoutedSession {
   readonly ledger: Ledger
   protected readonly discards: Discards
   readonly #numbers: { last: number }
+  readonly #releases = new DelayedReleases()
   outputs: RoutedOutput[] = []
   #parked: Parked[] = []
   /** The node and the session's name there, from the first pong on. */
@@ -123,6 +126,7 @@ export class RoutedSession {
     this.#checkDeadlines(now)
     if (input.kind === 'call') this.#onCall(input, now)
     else this.#take(input, now)
+    this.#releases.sendDue(input.kind === 'close' ? Infinity : now)
     if (this.ended !== undefined) return
     if (this.#parked.length > 0 && now < this.trustedUntil)
       for (const event of this.#parked.splice(0)) this.#pass(event, now)
@@ -140,6 +144,7 @@ export class RoutedSession {
     else if (kind === 'event') this.failover.take({ ...input, connection: ONLY.connection }, now)
     else if (kind === 'disconnected') this.#end({ reason: 'connection-lost', detail: input.reason })
     else if (kind === 'clock-jumped') this.#onClockJumped(input.lostMs ?? Infinity, now)
+    else if (kind === 'unused') this.#releases.onUnlocked(input.lock)
     else if (kind === 'close') this.stop({ reason: 'asked' })
   }
 
@@ -151,14 +156,21 @@ export class RoutedSession {
   }
 
   deadline(): Instant | undefined {
-    if (this.ended !== undefined) return this.failover.deadline()
+    if (this.ended !== undefined)
+      return earliestOf(this.failover.deadline(), this.#releases.deadline())
     if (this.#openedAt === undefined) return undefined
     const { sessionTimeoutAt, until } = this.failover.conn.lease
     const next = Math.min(sessionTimeoutAt, this.#pingDueAt)
     return earliestOf(
       this.ledger.heldCount > 0 ? Math.min(next, until) : next,
       this.failover.deadline(),
+      this.#releases.deadline(),
     )
+  }
+
+  /** True while lost locks stay at their node, because work may still run under them. */
+  get awaitsWork(): boolean {
+    return this.#releases.deadline() !== undefined
   }
 
   nextNumber(): number {
@@ -226,7 +238,7 @@ export class RoutedSession {
     const isTooLate = this.ledger.heldCount > 0 && now >= lease.until
     const mayExpire = !this.failover.isBlocked // C8
     if (mayExpire && (isTooLate || now >= lease.sessionTimeoutAt))
-      this.stop(lease.expiryReason(now, pingInterval(opened.leaseMs, this.options.limits)))
+      this.#stop(lease.expiryReason(now, pingInterval(opened.leaseMs, this.options.limits)))
     else if (now >= this.#pingDueAt) this.#ping(now)
   }
 
@@ -267,11 +279,22 @@ export class RoutedSession {
       this.#onLockEvent(event, now)
     else if (kind === 'pong') this.#onPong(now)
     else if ('call' in event) this.ledger.onEvent(event, now)
-    else if (kind === 'revoking') {
-      const locks = giveUp(this.ledger, event)
-      this.failover.conn.send({ kind: 'give-up', call: this.nextNumber(), locks })
-    } else if (kind === 'recovery') this.#put({ kind: 'recovery', recovery: event })
+    else if (kind === 'revoking') this.#onRevoking(event, now)
+    else if (kind === 'recovery') this.#put({ kind: 'recovery', recovery: event })
     else this.#onLifecycleEvent(event, now)
+  }
+
+  #onRevoking(event: Event<'revoking'>, now: Instant): void {
+    const { conn } = this.failover
+    const gone = withDescendants(this.ledger, event.locks)
+    const inUse = inUseAmong(this.ledger, gone)
+    const locks = [...gone].slice(0, REVOKED_MAX)
+    this.ledger.revokeLocks(gone, event.detail)
+    this.#releases.add({
+      inUse,
+      until: now + TIMEOUT_MS_MAX,
+      send: () => conn.send({ kind: 'give-up', call: this.nextNumber(), locks }),
+    })
   }
 
   /**
@@ -344,28 +367,35 @@ export class RoutedSession {
   #onClockJumped(lostMs: Millis, now: Instant): void {
     const detail = 'this machine was suspended, or its clock was set forward'
     if (this.ledger.heldCount > 0 && now + lostMs >= this.trustedUntil)
-      this.stop({ reason: 'stalled', detail })
+      this.#stop({ reason: 'stalled', detail })
     this.failover.take({ kind: 'clock-jumped', lostMs }, now)
     this.#ping(now)
   }
 
   // --- the end -------------------------------------------------------------------------------------
 
-  /** Ends a session that its node still has. */
+  /** Ends a session that its node still has. Unless the program has asked for that, `close` waits for its work. */
   stop(end: SessionEnd): void {
+    if (this.ended !== undefined) return
+    const locks = end.reason === 'asked' ? [] : this.ledger.locks.keys()
+    const revoked = end.reason === 'asked' ? [] : this.#releases.inUse
+    this.#stop(end, new Set([...inUseAmong(this.ledger, locks), ...revoked]))
+  }
+
+  #stop(end: SessionEnd, inUse?: Set<number>): void {
     if (this.ended !== undefined) return
     this.failover.sendLastCalls()
     const isLoss = this.#isLoss(end)
     if (this.options.first === ONLY)
       this.failover.conn.send({ kind: 'close', call: this.nextNumber(), ...(isLoss && { isLoss }) })
-    this.#end(end)
+    this.#end(end, inUse)
   }
 
   #isLoss({ reason }: SessionEnd): boolean {
     return this.ledger.heldCount > 0 && reason !== 'asked' && reason !== 'revoked'
   }
 
-  #end(end: SessionEnd): void {
+  #end(end: SessionEnd, inUse: Set<number> = new Set()): void {
     if (this.ended !== undefined) return
     const isLoss = this.#isLoss(end)
     this.ended = end
@@ -373,7 +403,10 @@ export class RoutedSession {
     this.#parked = []
     this.ledger.endAll(end)
     // The nodes free the locks on `close`, so it must follow the reports of their loss.
-    this.failover.end({ close: this.options.first !== ONLY, isLoss })
+    const send = (): void => this.failover.end({ close: this.options.first !== ONLY, isLoss })
+    this.failover.halt()
+    if (inUse.size === 0) this.#releases.sendDue(Infinity)
+    this.#releases.add({ inUse, until: this.failover.conn.lease.until, send })
     this.#put({ kind: 'ended', end })
   }
 }

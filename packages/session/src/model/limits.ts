@@ -12,6 +12,9 @@ import {
 /** How many locks an operator can revoke at once: one lock, and those below it. */
 export const REVOKED_MAX = 1_024
 
+/** No cluster has a longer session timeout. */
+export const TIMEOUT_MS_MAX: Millis = 10_000
+
 /** The limits of one session of a client. */
 export interface ClientLimits {
   /** How many calls may wait for their completion. The session refuses one more. Default 1,000,000. */

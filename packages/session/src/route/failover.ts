@@ -405,9 +405,14 @@ export class FailoverManager implements CallSink {
       if (state === 'unsent' && asked.call.kind !== 'save') this.conn.send(asked.call)
   }
 
+  /** Takes no further event, and begins no failover. The connections stay open until `end`. */
+  halt(): void {
+    this.#phase = 'over'
+  }
+
   /** `close`: the program has been notified of the end, so the nodes may free its locks (C3). */
   end(how: { readonly close: boolean; readonly isLoss: boolean }): void {
-    this.#phase = 'over'
+    this.halt()
     const attach = (other: NodeConnection): void => this.#sendAttach(other, 0)
     this.#closing = new Closing({ put: this.#owner.put, attach })
     this.#closing.begin(this, how, this.#watchedAt)

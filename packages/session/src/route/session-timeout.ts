@@ -5,12 +5,11 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Event } from '../contract/session-types.ts'
 import type { Ledger } from '../ledger/ledger.ts'
+import { TIMEOUT_MS_MAX } from '../model/limits.ts'
 import type { SessionEvent } from '../model/messages.ts'
 import type { NodeConnection } from './node-connection.ts'
 import { type FailoverOptions, type FailoverOwner, STAND_IN_CALL } from './types.ts'
 
-/** No cluster has a longer session timeout. */
-const TIMEOUT_MS_MAX: Millis = 10_000
 /** A session asks for so long after its last lock call. Later, its next one costs a ping. */
 const IDLE_MS: Millis = 2_000
 /** How long grants wait for the registration, which a silent member delays until its eviction. */

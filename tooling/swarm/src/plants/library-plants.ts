@@ -91,10 +91,10 @@ const bugs: readonly Bug[] = [
   {
     name: 'revoked-request-waits-on',
     seed: 4,
-    file: 'packages/session/src/machine/revocation.ts',
-    find: 'ledger.revokeLocks(gone, detail)',
+    file: 'packages/session/src/machine/session-machine.ts',
+    find: 'revokeLocks(gone, event.detail)',
     replace:
-      "ledger.revokeLocks(new Set([...gone].filter((one) => ledger.locks.get(one)?.state === 'held')), detail)",
+      "revokeLocks(new Set([...gone].filter((one) => this.ledger.locks.get(one)?.state === 'held')), event.detail)",
     note: 'a program is granted a lock that it has given up for an operator',
     schedule: 'operator-revokes',
   },
@@ -133,12 +133,11 @@ const bugs: readonly Bug[] = [
     schedule: 'operator-revokes',
   },
   {
-    name: 'hold-limit-is-silent',
-    seed: 68_200_020,
+    name: 'hold-limit-waits-for-nothing',
     file: 'packages/client/src/lock/hold-limit.ts',
-    find: 'lock.heardLost({',
-    replace: 'void ({',
-    note: 'a lock is released after `maxHoldMs`, and its signal does not abort',
+    find: 'timeoutClock.wait(LEASE_MS,',
+    replace: 'timeoutClock.wait(0,',
+    note: 'a lock is released at `maxHoldMs`, while its work still rolls back',
     schedule: 'hold-limits-in-restarts',
   },
   {
@@ -270,16 +269,23 @@ const bugs: readonly Bug[] = [
   {
     name: 'drain-needs-a-literal',
     file: 'packages/client/src/cluster/cluster.ts',
-    find: 'isLiteral ? given : { drainMs }',
-    replace: 'isLiteral ? given : {}',
+    find: 'drainMs !== undefined && { drainMs }',
+    replace: 'false',
     note: '`close` ignores `drainMs` in an instance of a class, and unlocks under running work',
   },
   {
     name: 'drain-overlooks-locks',
     file: 'packages/client/src/manager/drain.ts',
-    find: ' && this.#locks().next().done',
+    find: 'if (awaitsAcquired) return this.#locks()',
     replace: '',
     note: 'a drain waits for callbacks only, and not for a lock from `acquire`',
+  },
+  {
+    name: 'close-waits-for-nothing',
+    file: 'packages/client/src/cluster/cluster.ts',
+    find: 'limitMs: Infinity',
+    replace: 'limitMs: 0',
+    note: 'a plain `close` unlocks under running callbacks',
   },
 ]
 

@@ -271,9 +271,23 @@ export const overstayer: Job = async (context) => {
   const [space, key] = [cluster.lockspace('plain'), `plain/${random.pick(NAMES)}`]
   const mode = random.pick<LockMode>(['PR', 'EX'])
   const maxHoldMs = 1 + drawHoldMs(random)
+  // Until its unlock, the lock must stay for as long as any other of this program.
+  await using witness = await space.acquire('witness', { mode: 'NL' })
   const entry = await take(context, space, key, { mode, useValue: true, maxHoldMs })
-  await delay(drawHoldMs(random))
+  const { token } = entry.lock
+  const lock = {
+    mode,
+    token,
+    signal: witness.signal,
+    get held() {
+      return witness.held
+    },
+  }
+  const rollback = { process: entry.process, key, lock }
   context.checker.leave(entry)
+  context.checker.enter(rollback)
+  await delay(drawHoldMs(random))
+  context.checker.leave(rollback)
   entry.lock.release()
 }
 

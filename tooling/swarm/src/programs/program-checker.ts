@@ -5,7 +5,7 @@
  * - A lock's signal has aborted before another program gets a conflicting lock. A stalled program finds
  *   `held` false by then. Fencing tokens increase, and no valid value is stale.
  * - No callback begins without its lock, and no blocking callback overtakes a grant.
- * - A drain unlocks nothing under running work before its time is up.
+ * - A plain `close` unlocks nothing under a callback, and a drain nothing in use before its time is up.
  * - A semaphore never has more slots in use than its size.
  * - A cached lock that blocks another one gets its blocking notice.
  * - Each call ends within its timeout, and only with an error that a logged fault or another program explains.
@@ -50,6 +50,7 @@ export interface Entry<Kind extends Held = Held> {
 
   /** True when `backUp` has confirmed that the lock survives its node. */
   isBackedUp?: boolean
+  isOfCallback?: boolean
 }
 
 /** A ticket in a job queue, which delivers it at least once. */
@@ -136,6 +137,7 @@ export class ProgramChecker {
     const { process, key, lock } = entry
     if (!lock.held)
       throw new Violation('programs', `a callback of ${process.program} began without ${key}`)
+    entry.isOfCallback = true
     this.enter(entry)
   }
 
@@ -158,7 +160,8 @@ export class ProgramChecker {
     const { process, key, lock } = entry
     // A lock in NL is no work.
     const isDraining = this.now < process.drainsUntil && lock.mode !== 'NL'
-    if (isDraining && error.reason === 'asked')
+    const isAwaited = entry.isOfCallback === true && process.drainsUntil === -Infinity
+    if ((isDraining || isAwaited) && error.reason === 'asked')
       throw new Violation('programs', `the drain of ${process.program} unlocked ${key} early`)
     if ((process.isClosed && !isDraining) || error.reason === 'lockspace-left')
       this.assertExcused(process, `lost ${key}`, error)

@@ -14,10 +14,9 @@ import { isOtherProgram } from '../queries/find-sessions.ts'
 /** How long a command waits for the locks, in ms. */
 export const REVOKE_TIMEOUT_MS = 30_000
 /**
- * How long a program has to acknowledge a revocation, in ms. The locks of a silent one stay until its
- * session times out, which takes at most 10 s.
+ * How long a program has to acknowledge a revocation, in ms. It waits for its work for one lease, which is at most 10 s.
  */
-export const ACK_TIMEOUT_MS = 4_000
+export const ACK_TIMEOUT_MS = 11_000
 /** How many locks a message names. */
 const NAMED_MAX = 10
 

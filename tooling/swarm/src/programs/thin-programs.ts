@@ -61,6 +61,7 @@ export function createThinPrograms(environment: Environment): readonly Runner[] 
   const shared = world.simulation.random('agents')
   if (!shared.chance(1, 3)) return []
   const turns = world.simulation.random('agent recipes').chance(1, 3) ? RECIPE_TURNS : LOCK_TURNS
+  const scoped = world.simulation.random('scoped locks').chance(1, 3)
   const all = members.map(sockets.addressOf)
   const mayLose = world.options.mayLose === undefined
   const { crashesAlone, sessions } = world.options
@@ -79,7 +80,7 @@ export function createThinPrograms(environment: Environment): readonly Runner[] 
       note: (what: string, detail?: unknown) => checker.note(name, what, detail),
     }
     const faults = mayLose ? PAIR_FAULTS : []
-    return new ThinProgram(setup, { checker, random, turns, faults, scoped: at % 2 === 1 })
+    return new ThinProgram(setup, { checker, random, turns, faults, scoped })
   })
   return mayLose ? [...programs, new Revoker(environment, all, shared, turns)] : programs
 }

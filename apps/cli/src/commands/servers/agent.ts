@@ -1,6 +1,7 @@
 /** `holdfast agent`: serves programs in other languages, on a socket or on standard input and output. */
 import { setFlagsFromString } from 'node:v8'
 import { type Agent, createAgent } from '@holdfast/agent'
+import { watchStopSignals } from '@holdfast/node/internal/stop-signals'
 import type { Access } from '../../access/access.ts'
 import { dialOptionsOf } from '../../access/open-cluster.ts'
 import { EXIT } from '../../io/exit-code.ts'
@@ -18,9 +19,6 @@ export interface AgentSetup {
   readonly sessionTimeoutMs?: number
 }
 
-/** One stop may arrive twice, as from npm and through the process group. A later SIGINT is a person's. */
-const SAME_STOP_MS = 1_000
-
 export async function runAgent(setup: AgentSetup): Promise<number> {
   const { access, terminal, socket, graceMs, ...rules } = setup
   // The agent's objects are short-lived, so a larger young generation would only cost memory.
@@ -28,7 +26,10 @@ export async function runAgent(setup: AgentSetup): Promise<number> {
   const options = { ...dialOptionsOf(access), addresses: access.addresses, ...rules }
   const agent = createAgent(options)
   const stop = async (): Promise<void> => {
-    await stopSignal()
+    const { first, second } = watchStopSignals()
+    // The nodes keep the locks until their leases expire.
+    void second.then(() => process.exit(EXIT.interrupted))
+    await first
     const onWait = (message: string): void => terminal.tell(`${message}\nCtrl-C ends it now.`)
     await agent.close({ drainMs: graceMs, onWait })
   }
@@ -65,18 +66,4 @@ async function serveSocket(
   // The socket stays open meanwhile, because a holder may be waiting for a program that has yet to connect.
   await stopped
   server.close()
-}
-
-/** Resolves at the first signal. After a forced exit the nodes keep the locks until their leases expire. */
-function stopSignal(): Promise<void> {
-  return new Promise((resolve) => {
-    let firstAt: number | undefined
-    const onSignal = (signal: NodeJS.Signals): void => {
-      firstAt ??= performance.now()
-      if (signal === 'SIGINT' && performance.now() - firstAt >= SAME_STOP_MS)
-        process.exit(EXIT.interrupted)
-      resolve()
-    }
-    process.on('SIGINT', onSignal).on('SIGTERM', onSignal)
-  })
 }

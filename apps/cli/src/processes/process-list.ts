@@ -1,11 +1,11 @@
 /** The processes of this machine that this one may see. */
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
-import { isatty } from 'node:tty'
 
 export interface ListedProcess {
   readonly pid: number
   readonly parent: number
+  readonly group: number
   /** The start time, which distinguishes this process from a later one with the same pid. */
   readonly start: string
   /** True when the process was started with this text in its environment. */
@@ -44,15 +44,6 @@ function fatalSignalOf(pid: number): number {
   return fatal >> 31n === 0n ? 0 : fatal.toString(2).length
 }
 
-/**
- * True when a signal from the terminal reaches this process and its children. The system then sends it to each
- * of them.
- */
-export function isInForeground(): boolean {
-  const stat = readStat('self')
-  return stat === undefined ? isatty(0) : stat.group === stat.foreground
-}
-
 /** The target of a process's file descriptor. `undefined` if the system does not expose it. */
 export function openFileOf(pid: number | undefined, descriptor: number): string | undefined {
   try {
@@ -78,7 +69,9 @@ function listByProc(): readonly ListedProcess[] {
       if (stat === undefined || /[ZX]/.test(stat.state)) return []
       const isMarked = (mark: string): boolean =>
         read(`/proc/${name}/environ`)?.includes(mark) === true
-      return [{ pid: Number(name), parent: stat.parent, start: stat.start, isMarked }]
+      return [
+        { pid: Number(name), parent: stat.parent, group: stat.group, start: stat.start, isMarked },
+      ]
     })
 }
 
@@ -87,8 +80,6 @@ interface Stat {
   readonly parent: number
   readonly start: string
   readonly group: number
-  /** The terminal's foreground process group. */
-  readonly foreground: number
   /** As `waitpid` gives it. */
   readonly waitStatus: number
 }
@@ -98,14 +89,13 @@ function readStat(process: string): Stat | undefined {
   if (text === undefined) return undefined
   // The name before these fields is in parentheses, and may itself have some.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
-  const [state = '', parent, group, , , foreground] = fields
+  const [state = '', parent, group] = fields
   const start = fields[19] ?? ''
   return {
     state,
     start,
     parent: Number(parent),
     group: Number(group),
-    foreground: Number(foreground),
     waitStatus: Number(fields[49]),
   }
 }
@@ -122,16 +112,17 @@ function read(path: string): Buffer | undefined {
 /** Lists processes on systems without `/proc`. There `ps` has no common way to show their environments. */
 function listByPs(): readonly ListedProcess[] {
   // POSIX lets `ps` take all text after a `=` as the heading, so each column has its own flag.
-  const columns = ['pid', 'ppid', 'stat', 'lstart'].flatMap((name) => ['-o', `${name}=`])
+  const columns = ['pid', 'ppid', 'pgid', 'stat', 'lstart'].flatMap((name) => ['-o', `${name}=`])
   const { stdout, pid: own } = spawnSync('ps', ['-A', ...columns])
   return (stdout?.toString('latin1') ?? '')
     .split('\n')
     .map((line) => line.trim().split(/\s+/))
-    .filter(([pid, , state = 'Z']) => Number(pid) !== own && !state.startsWith('Z'))
-    .map(([pid, parent, , ...start]) => ({
+    .filter(([pid, , , state = 'Z']) => Number(pid) !== own && !state.startsWith('Z'))
+    .map(([pid, parent, group, , ...start]) => ({
       pid: Number(pid),
       start: start.join(' '),
       parent: Number(parent),
+      group: Number(group),
       isMarked: () => false,
     }))
 }

@@ -8,7 +8,7 @@
  * - The process list shows descendants by ancestry, or by a mark in their environment if their parent has
  *   exited. But a scan can miss a process that starts during it.
  *
- * If this process crashed or got SIGKILL, its lock would be freed while the command kept running. So a
+ * If this process crashed or got SIGKILL, its lease would expire while the command kept running. So a
  * watchdog process (the guard) waits for this one to exit, and then kills the tree. Until then the guard is
  * only a shell, to save memory.
  */
@@ -32,7 +32,8 @@ export interface ProcessTree {
   readonly code: Promise<number>
   /** The processes that run now. The root is among them, even where the system lists no processes. */
   running(): readonly number[]
-  signalRoot(signal: NodeJS.Signals): void
+  /** Signals the root, or all processes. With `groupHasIt`, only those outside the process group of this one. */
+  forward(signal: NodeJS.Signals, whom: { toAll: boolean; groupHasIt: boolean }): void
   signalAll(...signals: readonly NodeJS.Signals[]): void
   /** Resolves when all of them have ended. Call it after the root has ended. */
   ended(): Promise<void>
@@ -45,10 +46,11 @@ export function enclosingRunPid(): string | undefined {
   return /(\d+)-\w+$/.exec(process.env[VARIABLE] ?? '')?.[1]
 }
 
-/** Starts the command without a shell. Rejects like `startRoot`. */
+/** Starts the command without a shell. `helper` is a child of this process that is no part of it. Rejects like `startRoot`. */
 export async function startProcessTree(
   { command, environment }: Launch,
   assertMayStart: () => void,
+  helper: number | undefined,
 ): Promise<ProcessTree> {
   const mark = `${process.pid}-${randomBytes(12).toString('hex')}`
   const marks = [environment[VARIABLE], mark].filter(Boolean).join(' ')
@@ -67,7 +69,13 @@ export async function startProcessTree(
   void pipeEnd.then(() => {
     isPipeOpen = false
   })
-  const running = (): readonly number[] => findProcesses(tree).filter((pid) => pid !== guard.pid)
+  const running = (): readonly number[] =>
+    findProcesses(tree).filter((pid) => pid !== guard.pid && pid !== helper)
+  const signalAll: ProcessTree['signalAll'] = (...signals) => {
+    if (process.platform === 'win32') tree.root.forEach(killTree)
+    const processes = group === undefined ? running() : [group]
+    for (const signal of signals) signalEach(processes, signal)
+  }
   return {
     code: root.code.finally(() => {
       // The root's pid may now be reused.
@@ -75,11 +83,12 @@ export async function startProcessTree(
       guard.stdin.write(`${pipe} ${group ?? ''}\n`)
     }),
     running,
-    signalRoot: (signal) => signalEach(tree.root, signal),
-    signalAll(...signals) {
-      if (process.platform === 'win32') tree.root.forEach(killTree)
-      const processes = group === undefined ? running() : [group]
-      for (const signal of signals) signalEach(processes, signal)
+    signalAll,
+    forward(signal, { toAll, groupHasIt }) {
+      if (groupHasIt && group === undefined)
+        signalEach(outsideOwnGroup(toAll ? running() : tree.root), signal)
+      else if (toAll) signalAll(signal)
+      else signalEach(tree.root, signal)
     },
     leave: () => void guard.kill('SIGKILL'),
     async ended() {
@@ -97,7 +106,8 @@ export async function startProcessTree(
 export function startGuard(mark: string): ChildProcessByStdio<Writable, null, null> {
   const code = 'import(process.argv[1]).then((work) => work.killWork(...process.argv.slice(2)))'
   const node = [process.execPath, '-e', code, import.meta.url, mark]
-  const script = 'set -f; signs=; while read line; do signs=$line; done; exec "$@" $signs'
+  // It must outlast a signal to each process, as from a supervisor or an enclosing `run`.
+  const script = `trap '' HUP INT QUIT TERM; set -f; signs=; while read line; do signs=$line; done; exec "$@" $signs`
   const guard = spawn('/bin/sh', ['-c', script, 'holdfast-guard', ...node], {
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
@@ -110,7 +120,7 @@ export function startGuard(mark: string): ChildProcessByStdio<Writable, null, nu
 }
 
 /**
- * Called only by the guard. Another program may already hold the lock, so the processes get no grace period.
+ * Called only by the guard. The lease may be about to end, so the processes get no grace period.
  * @public
  */
 export function killWork(mark: string, pipe = 'none', ...root: readonly string[]): void {
@@ -128,6 +138,11 @@ export function signalEach(processes: readonly number[], signal: NodeJS.Signals)
       // The process has ended already, or belongs to another user.
     }
   }
+}
+
+function outsideOwnGroup(processes: readonly number[]): readonly number[] {
+  const groups = new Map(listProcesses().map(({ pid, group }) => [pid, group]))
+  return processes.filter((pid) => groups.get(pid) !== groups.get(process.pid))
 }
 
 /** Windows has no SIGTERM, and only `taskkill` finds a process's descendants. */

@@ -178,7 +178,8 @@ test('a program is one session with one id, at its present node, and a move lose
     .poll(() => [...logged('session-ended'), ...logged('session-opened')])
     .toEqual(
       expect.arrayContaining([
-        expect.stringContaining(`hands on session ${id} (n3/${before.session})`),
+        // The old node may see the end of the connection before it learns of the move.
+        expect.stringMatching(`(hands on|ends) session ${id} \\(n3/${before.session}\\)`),
         expect.stringContaining(`takes over session ${id} (${node}/${session})`),
       ]),
     )

@@ -2,7 +2,6 @@
 /** `holdfast run --file` beside the real `flock`. Without that program, the expected values still count. */
 import { spawnSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
-import { pathWarning } from '../../src/commands/use/run/file.ts'
 import { readRunFlags } from '../../src/commands/use/run/options.ts'
 import { readGivenName, shortName } from '../../src/io/name-argument.ts'
 import { createProgram } from '../../src/program.ts'
@@ -87,7 +86,7 @@ describe('spellings', () => {
     ['5.', 5_000],
     ['+5e-1', 500],
   ])('-w %s is a number of seconds', async (wait, waitMs) => {
-    expect(readRunFlags('f', { space: 'default', grace: '2s', wait })).toMatchObject({ waitMs })
+    expect(readRunFlags('f', { wait })).toMatchObject({ waitMs })
     if (hasFlock) expect(await codeOfFlock(`-w ${wait}`)).toBe(0)
   })
 
@@ -109,18 +108,22 @@ describe('spellings', () => {
   })
 })
 
+test.each(['./lock', '../lock', '.', '..', 'a/./b', '/srv/a/../lock', 'a/..'])(
+  'the name %s is refused without --file',
+  (name) => {
+    const refusal = { exitCode: 64, message: expect.stringContaining('add --file') }
+    expect(() => readRunFlags(name, {})).toThrow(expect.objectContaining(refusal))
+    expect(readRunFlags(name, { fcntl: true }).inodeOf).toBe(name)
+  },
+)
+
 test.each([
-  ['/srv/a/../lock', true, true],
-  ['./lock', true, true],
-  ['/srv//lock', true, true],
-  ['/srv/', true, true],
-  ['/var/lock/nightly', false, true],
-  ['orders/42', false, false],
-  ['https://example.org/', false, false],
-])('the name %s gets a warning under cron: %s, at a terminal: %s', (name, ...expected) => {
-  const isWarned = (isWatched: boolean) => pathWarning(name, isWatched) !== undefined
-  expect([false, true].map(isWarned)).toEqual(expected)
-})
+  '/var/lock/nightly',
+  'orders/42',
+  'job.lock',
+  '.hidden/..x/...',
+  'https://example.org/',
+])('the name %s is taken as it is', (name) => expect(readRunFlags(name, {}).name).toBe(name))
 
 test('a long name is the same lock in each release and in each command', () => {
   const long = 'x'.repeat(256)

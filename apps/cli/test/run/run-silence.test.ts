@@ -2,7 +2,7 @@
 import { expect, test, vi } from 'vitest'
 import { run } from '../../src/commands/use/run/run.ts'
 
-vi.mock('../../src/access/open-cluster.ts', () => {
+vi.mock('@holdfast/client', async (original) => {
   const never = () => new Promise(() => undefined)
   const acquire = (name, { signal }) =>
     new Promise((resolve, reject) => {
@@ -10,17 +10,18 @@ vi.mock('../../src/access/open-cluster.ts', () => {
       if (name === 'late') setTimeout(resolve, 1_100, {})
     })
   const lockspace = () => ({ acquire, whoHas: never })
-  return { openCluster: async () => ({ node: 'n1', status: never, lockspace, close: vi.fn() }) }
+  const connect = async () => ({ node: 'n1', status: never, lockspace, close: vi.fn() })
+  return { ...(await original()), connect }
 })
 
 test('a node that falls silent is no busy lock, which `-E 0` would report as done', async () => {
-  const flags = { space: 'default', grace: '2s', wait: '0', nonblock: true, conflictExitCode: '0' }
+  const flags = { space: 'default', wait: '0', nonblock: true, conflictExitCode: '0' }
   const request = { name: 'job', command: ['true'], flags, access: {}, terminal: { tell: vi.fn() } }
   await expect(run(request)).rejects.toMatchObject({ exitCode: 69 })
 })
 
 test('a grant that comes too late for `--at-least` does not run the job', async () => {
-  const flags = { space: 'default', grace: '2s', wait: '600', nonblock: true, atLeast: '2s' }
+  const flags = { space: 'default', wait: '600', nonblock: true, atLeast: '2s' }
   const request = {
     name: 'late',
     command: ['true'],

@@ -8,15 +8,7 @@ import { listProcesses } from '../../src/processes/process-list.ts'
 import { folderOfTest } from '../support/folder.ts'
 import { holdfast } from '../support/in-process.ts'
 import { startPlayCluster } from '../support/play-cluster.ts'
-import {
-  command,
-  isOnDemand,
-  isRunning,
-  onDemand,
-  pidSaid,
-  type Running,
-  SOURCE,
-} from '../support/running.ts'
+import { command, isRunning, onDemand, pidSaid, type Running } from '../support/running.ts'
 
 const cluster = await startPlayCluster({ nodes: 1 })
 const client = await cluster.connect()
@@ -83,6 +75,7 @@ describe('holdfast run', () => {
     [['x', '-c', 'echo', 'a'], '-c takes the whole line as one word'],
     [['--mode', 'XX', 'x', 'true'], 'XX'],
     [['-w', 'soon', 'x', 'true'], 'is no length of time'],
+    [['./x.lock', 'true'], 'add --file'],
     [['x'], 'no command was given'],
     [['-n', '9'], 'write holdfast run --file FILE SCRIPT'],
   ])(
@@ -229,7 +222,7 @@ test.runIf(process.platform === 'linux')('the work ends when `run` itself is kil
   const left = await pidSaid(running)
   await expect
     .poll(() => listProcesses().filter(({ parent }) => parent === running.child.pid))
-    .toHaveLength(2)
+    .toHaveLength(3)
   running.child.kill('SIGKILL')
   await expect.poll(() => isRunning(left)).toBe(false)
 })
@@ -240,21 +233,6 @@ test('a request to end reaches the processes below a shell', async () => {
   running.child.kill('SIGTERM')
   expect(await running.ended).toMatchObject({ code: 143, stdout: expect.stringContaining('asked') })
 })
-
-test.runIf(isOnDemand && process.platform === 'linux')(
-  'an interrupt that is typed at a terminal reaches the command once',
-  async () => {
-    const counter = `let count = 0; process.on('SIGINT', () => { count += 1; setTimeout(() => { console.log("times " + count); process.exit(9) }, 500) }); console.log('up'); setInterval(() => {}, 1e3)`
-    const words = [node, SOURCE, command, 'run', 'tty', node, '-e', counter]
-    const line = words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ')
-    // Some shells stay above the command, and would end by the interrupt themselves. `exec` replaces them.
-    const typed = cluster.spawn('script', ['-qec', `exec ${line}`, '/dev/null'])
-    await typed.said('up')
-    typed.child.stdin?.write('\u0003')
-    const { code, stdout } = await typed.ended
-    expect([code, stdout]).toEqual([9, expect.stringContaining('times 1\r\n')])
-  },
-)
 
 test.runIf(process.platform === 'linux')(
   'a full disk under the messages frees no lock',

@@ -43,7 +43,10 @@ export function addRun(program: Command, onExitCode: (code: number) => void): vo
     .on('option:shared', () => command.setOptionValue('exclusive', false))
     .on('option:exclusive', () => command.setOptionValue('shared', false))
     .option('-E, --conflict-exit-code <code>', 'the exit code after -n and -w (default 75)')
-    .option('--grace <time>', 'the time between SIGTERM and SIGKILL when the lock is lost', '2s')
+    .option(
+      '--grace <time>',
+      'the time between SIGTERM and SIGKILL, taken out of the lease (default: 0; at a revocation, the rest of the lease)',
+    )
     .option('--session-timeout <time>', "lower the cluster's session timeout")
     .option(
       '-o, --leave-running',

@@ -38,13 +38,10 @@ function withFile<Result>(path: string, use: () => Result): Result {
   }
 }
 
-/**
- * A warning for a name that looks like a path. Cron mails all output, so a normalised path, which all callers
- * probably spell alike, gets the warning only in interactive use.
- */
-export function pathWarning(name: string, isWatched: boolean): string | undefined {
-  const hasDetour = /(^|\/)\.\.?(\/|$)|^(?=\/).*\/\/|^\/.+\/$/s.test(name)
-  const isPath = name.startsWith('/') || (/[./]/.test(name) && existsSync(name))
-  if (!hasDetour && !(isWatched && isPath)) return undefined
-  return `"${visible(name)}" is taken as a name, so another path to that file is another lock: --file locks its real path`
+/** Refuses a name that only makes sense as a path, because another path to that file would be another lock. */
+export function assertNoRelativePath(name: string): void {
+  if (!name.split('/').some((segment) => segment === '.' || segment === '..')) return
+  throw usageError(
+    `the lock "${visible(name)}" is a relative path, and another path to that file would be another lock: add --file, on all machines`,
+  )
 }

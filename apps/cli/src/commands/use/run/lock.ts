@@ -2,6 +2,7 @@
 import {
   type Cluster,
   ConnectError,
+  connect,
   type Lock,
   LockDeniedError,
   LockLostError,
@@ -10,7 +11,7 @@ import {
 } from '@holdfast/client'
 import { semaphore } from '@holdfast/client/recipes'
 import type { Access } from '../../../access/access.ts'
-import { openCluster } from '../../../access/open-cluster.ts'
+import { dialOptionsOf } from '../../../access/open-cluster.ts'
 import { EXIT, ExitError } from '../../../io/exit-code.ts'
 import type { Terminal } from '../../../io/terminal.ts'
 import { after, delay } from '../../../io/timer.ts'
@@ -23,6 +24,9 @@ const CONNECT_TIMEOUT_MS = 5_000
 const SILENCE_MS = 2_000
 /** How long the command waits for a node's reason why nothing is granted, in ms. */
 const ANSWER_MS = 1_000
+
+/** The death of `run` is not that of its command, so the node must wait out even the longest lease, in ms. */
+const OUTLIVE_MS = 10_000
 
 /** The longest label of a lock, in characters. */
 const LABEL_MAX = 64
@@ -94,7 +98,8 @@ async function connectWithNotice(
     terminal.tell(`no node answers yet at ${access.addresses.join(', ')}`, { event: 'no-node' }),
   )
   try {
-    return await openCluster(access, { name: holder, patienceMs, signal, sessionTimeoutMs })
+    const options = { name: holder, patienceMs, signal, sessionTimeoutMs, outliveMs: OUTLIVE_MS }
+    return await connect(access.addresses, { ...options, ...dialOptionsOf(access) })
   } finally {
     cancelNotice()
   }
@@ -245,11 +250,10 @@ async function reportTrouble(
  */
 export async function reportWhyLost(
   cluster: Cluster,
-  lock: Lock,
+  loss: unknown,
   terminal: Terminal,
 ): Promise<void> {
-  const { reason } = lock.signal
-  if (!LockLostError.is(reason) || !isOutage(reason)) return
+  if (!isOutage(loss)) return
   const trouble = (await answerSoon(cluster.status()))?.trouble
   if (trouble === undefined) return
   terminal.tell(`no lock can be granted now: ${describeTrouble(trouble)}`, {

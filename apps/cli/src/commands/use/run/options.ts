@@ -6,7 +6,7 @@ import { parseDuration, readSessionTimeout } from '../../../io/duration.ts'
 import { EXIT, usageError } from '../../../io/exit-code.ts'
 import { assertName, shortName } from '../../../io/name-argument.ts'
 import { wholeNumber } from '../../../io/whole-number.ts'
-import { realPathOf } from './file.ts'
+import { assertNoRelativePath, realPathOf } from './file.ts'
 
 /** The flags as text. */
 export interface RunFlags {
@@ -24,7 +24,7 @@ export interface RunFlags {
   readonly wait?: string
   readonly nonblock?: boolean
   readonly conflictExitCode?: string
-  readonly grace: string
+  readonly grace?: string
   readonly sessionTimeout?: string
   readonly leaveRunning?: boolean
   readonly verbose?: boolean
@@ -48,7 +48,7 @@ export interface RunOptions {
   readonly waitMs: number | undefined
   /** The exit code when another program has the lock. */
   readonly busyCode: number
-  readonly graceMs: number
+  readonly graceMs: number | undefined
   readonly sessionTimeoutMs?: number
   readonly leavesRunning: boolean
   readonly isVerbose: boolean
@@ -71,12 +71,13 @@ export function readRunFlags(given: string, flags: RunFlags): RunOptions {
       busyCode === undefined
         ? EXIT.busy
         : wholeNumber('--conflict-exit-code', busyCode.replace(/^\s*\+?/, ''), 0, 255),
-    graceMs: parseDuration('--grace', flags.grace),
+    graceMs: flags.grace === undefined ? undefined : parseDuration('--grace', flags.grace),
     ...readSessionTimeout(flags.sessionTimeout),
     leavesRunning: flags.leaveRunning === true,
     isVerbose: flags.verbose === true,
   }
   if (isFcntl) assertFileLock(options)
+  else if (flags.file !== true) assertNoRelativePath(given)
   // Last, so that a usage error creates no file.
   const wholeName = flags.file === true && !isFcntl ? realPathOf(given) : given
   const name = shortName(wholeName, options.slots === undefined ? 0 : SLOT_BYTES)

@@ -21,10 +21,11 @@ import { printExitError } from '../../../io/warning.ts'
 import { withExactBytes } from '../../../processes/exact-bytes.ts'
 import type { Launch } from '../../../processes/root.ts'
 import { runChild } from './child.ts'
-import { openToLock, pathWarning } from './file.ts'
+import { openToLock } from './file.ts'
 import { NotGranted, reportWhyLost, waitForLock } from './lock.ts'
 import { holderName } from './name.ts'
 import { type RunFlags, type RunOptions, readRunFlags } from './options.ts'
+import { SAME_STOP_MS } from './signals.ts'
 
 export interface RunRequest {
   readonly name: string
@@ -44,50 +45,59 @@ export async function run(request: RunRequest): Promise<number> {
   using file = given.inodeOf === undefined ? undefined : await openToLock(given.inodeOf)
   const options = file === undefined ? given : { ...given, name: file.name, wholeName: file.name }
   const { name, isVerbose } = options
-  if (flags.file !== true && file === undefined) warnOfPath(request, isVerbose)
+  const stop = interruptible('SIGINT', 'SIGTERM', 'SIGHUP')
   // Without a handler, SIGUSR1 would open the debugger of Node.js.
-  const interruption = interruptible('SIGUSR1')
-  const { signal } = interruption
+  const waiting = interruptible('SIGUSR1')
+  const signal = AbortSignal.any([stop.signal, waiting.signal])
+  let isGranted = false
+  let deaf: NodeJS.Timeout | undefined
   try {
     const wanted = { name, holder: holderName(command), options, access, terminal, signal }
     const { cluster, lock, hasBackup } = await waitForLock(wanted)
-    interruption.end()
+    isGranted = true
     if (isVerbose) reportGranted(terminal, lock, hasBackup)
+    // The command ends before its lease, so `lock.signal` may never abort.
+    let loss: LockLostError | undefined
+    const onLost = (error: LockLostError): void => {
+      loss = error
+      reportLost(terminal, name, error)
+    }
     try {
-      return await runUnder(lock, { launch, options, terminal })
+      return await runUnder(lock, { launch, options, terminal, onLost, stop: stop.signal })
     } finally {
-      await reportWhyLost(cluster, lock, terminal)
-      // Unlocking a lost lock fails; the exit code already reports the loss.
+      // The same stop, arriving again, must not cut the unlock short. A later one may.
+      deaf = setTimeout(stop.end, SAME_STOP_MS)
+      // A revocation waits for this call. It fails for a lost lock, which the exit code already reports.
       await lock.unlock().catch(() => undefined)
+      await reportWhyLost(cluster, loss, terminal)
       await cluster.close()
     }
   } catch (error) {
     // With `-E 0` a busy lock is no error, and cron would send a mail for each line.
     const isQuiet = options.busyCode === EXIT.ok && !isVerbose && !terminal.json
     if (error instanceof NotGranted && isQuiet) return EXIT.ok
-    throw signal.aborted ? signal.reason : explain(error, name, options)
+    throw signal.aborted && !isGranted ? signal.reason : explain(error, name, options)
   } finally {
-    interruption.end()
+    clearTimeout(deaf)
+    stop.end()
+    waiting.end()
   }
-}
-
-function warnOfPath({ name, terminal }: RunRequest, isVerbose: boolean): void {
-  const warning = pathWarning(name, isVerbose || terminal.isLive)
-  if (warning !== undefined) terminal.tell(warning, { event: 'path-as-name' })
 }
 
 interface Job {
   readonly launch: Launch
   readonly options: RunOptions
   readonly terminal: Terminal
+  /** Ends the wait of `--at-least`, also if it aborts during the command. */
+  readonly stop: AbortSignal
+  readonly onLost: (loss: LockLostError) => void
 }
 
-async function runUnder(lock: Lock, { launch, options, terminal }: Job): Promise<number> {
+async function runUnder(lock: Lock, job: Job): Promise<number> {
+  const { launch, options, terminal, stop, onLost } = job
   const { command } = launch
   const { name, wholeName, atLeastMs, graceMs, leavesRunning, isVerbose } = options
   const since = performance.now()
-  // The handlers start here, so that a signal during the command also ends the wait of `--at-least`.
-  const interruption = interruptible()
   const code = await runChild({
     command,
     environment: childEnvironment(launch, wholeName, lock),
@@ -96,18 +106,14 @@ async function runUnder(lock: Lock, { launch, options, terminal }: Job): Promise
     leavesRunning,
     onNotStarted: (error, exitCode) =>
       printExitError(notStarted(error, command), exitCode, terminal.json),
-    onLost: () => reportLost(terminal, name, lock),
+    onLost,
     onLeftBehind: (processes) =>
-      terminal.tell(leftBehind(name, processes, lock), { event: 'left-behind', processes }),
-  }).catch((error: unknown) => {
-    interruption.end()
-    throw error
+      terminal.tell(leftBehind(name, processes), { event: 'left-behind', processes }),
   })
-  const end = AbortSignal.any([interruption.signal, lock.signal])
+  const end = AbortSignal.any([stop, lock.signal])
   // With `--at-least`, a short job that starts on all machines runs on one of them.
   const restMs = atLeastMs - (performance.now() - since)
   if (restMs > 0) await delay(restMs, end).catch(() => undefined)
-  interruption.end()
   if (isVerbose) {
     const heldMs = Math.round(performance.now() - since)
     terminal.tell(`held for ${heldMs} ms`, { event: 'ended', code })
@@ -121,9 +127,8 @@ function reportGranted(terminal: Terminal, { token, name }: Lock, hasBackup: boo
   terminal.tell(`lock ${name} granted${shown}${backup}`, { event: 'granted', token, hasBackup })
 }
 
-function reportLost(terminal: Terminal, name: string, { signal }: Lock): void {
-  const { message, reason } = signal.reason as LockLostError
-  terminal.tell(`${visible(message)}; ending the command`, { event: 'lost', name, reason })
+function reportLost(terminal: Terminal, name: string, { message, reason }: LockLostError): void {
+  terminal.tell(`${visible(message)}; the command was ended`, { event: 'lost', name, reason })
 }
 
 function notStarted({ code, message }: NodeJS.ErrnoException, command: readonly string[]): string {
@@ -133,12 +138,9 @@ function notStarted({ code, message }: NodeJS.ErrnoException, command: readonly 
   return `there is no command "${file}"${hint}`
 }
 
-function leftBehind(name: string, processes: readonly number[], { held }: Lock): string {
+function leftBehind(name: string, processes: readonly number[]): string {
   const which = processes.length === 0 ? 'a process of it' : `process ${processes.join(', ')}`
-  const lock = held
-    ? `${name} stays locked until then (-o gives it back at once)`
-    : 'the lock is lost, so holdfast tries to kill it after the time of --grace'
-  return `the command has ended, but ${which} still runs: ${lock}`
+  return `the command has ended, but ${which} still runs: ${name} stays locked until then (-o gives it back at once)`
 }
 
 /** The command keeps the caller's own variables, also a client token, because it may take locks itself. */
@@ -149,13 +151,13 @@ function childEnvironment(launch: Launch, name: string, lock: Lock): NodeJS.Proc
   return environment
 }
 
-/** Lets a signal end the wait for the lock, and the command with it. */
-function interruptible(...more: readonly NodeJS.Signals[]): {
+/** Lets these signals end a wait, and not the process. */
+function interruptible(...names: readonly NodeJS.Signals[]): {
   readonly signal: AbortSignal
   end(): void
 } {
   const controller = new AbortController()
-  const handlers = (['SIGINT', 'SIGTERM', 'SIGHUP', ...more] as const).map((name) => {
+  const handlers = names.map((name) => {
     const code = EXIT.signalled + constants.signals[name]
     const handler = (): void =>
       controller.abort(new ExitError(`ended by ${name}`, { exitCode: code }))

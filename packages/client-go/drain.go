@@ -32,6 +32,11 @@ func (c *connection) beginClose() {
 			lock.giveUp(errClosing)
 		}
 	}
+	for lock := range c.work {
+		if !lock.isScoped {
+			delete(c.work, lock)
+		}
+	}
 	for _, call := range c.calls {
 		call.result <- errClosing
 		call.result = make(chan error, 1) // for the completion, which nobody awaits

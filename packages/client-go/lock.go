@@ -3,6 +3,7 @@ package holdfast
 import (
 	"context"
 	"fmt"
+	"math"
 	"sync/atomic"
 	"time"
 )
@@ -237,6 +238,8 @@ func (l *Lock) drop(why error) {
 	}
 	if l.gone == ErrUnlocked {
 		delete(l.conn.work, l)
+	} else if l.granted && l.gone == nil {
+		l.conn.work[l] = math.MaxInt64 // Without a Work, the unlock shows that the work has ended.
 	}
 	l.limitWork(workPatience)
 	l.giveUp(why)

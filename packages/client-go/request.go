@@ -42,7 +42,7 @@ func (c *connection) request(ctx context.Context, name string, m message) (*Lock
 	m.Holds, m.Inferred = l.holds(ctx)
 	waits := !m.NoQueue
 	c.mu.Lock()
-	m.Scoped = m.Scoped && c.revision >= 4
+	m.Scoped = c.revision >= 4 // The agent keeps each lost lock until its unlock.
 	// Near the agent's limit a request polls. To wait for room could hang: all
 	// the others may be waiting for a lock that this caller holds.
 	isCrowded := m.Kind == "request" && len(c.calls) >= c.callsMax*9/10

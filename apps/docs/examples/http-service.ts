@@ -4,7 +4,7 @@
 //     curl -X POST localhost:8080/cart-7/lamp
 import { createServer } from 'node:http'
 import { setTimeout as delay } from 'node:timers/promises'
-import { connect, LockTimeoutError } from 'holdfast'
+import { connect, LockTimeoutError, onStopSignal } from 'holdfast'
 import { Database } from './database.ts'
 
 const { HOLDFAST_ADDRESS = 'localhost', WORK_MS = '100' } = process.env
@@ -28,7 +28,7 @@ const server = createServer(async ({ url = '' }, response) => {
   }
 })
 server.listen(Number(port), () => console.log('ready'))
-process.once('SIGTERM', () => server.close(() => cluster.close({ drainMs: 20_000 })))
+onStopSignal(() => server.close(() => cluster.close()))
 
 function addItem(cart: string, item: string, gone: AbortSignal): Promise<string> {
   return carts.request(cart, { timeoutMs: 2_000, signal: gone }, async (lock) => {

@@ -2,7 +2,7 @@
 //
 //     node leader.ts shop.db
 import { setTimeout as delay } from 'node:timers/promises'
-import { connect, LockLostError, SessionClosedError } from 'holdfast'
+import { connect, LockLostError, onStopSignal, SessionClosedError } from 'holdfast'
 import { leaderElection, type Term } from 'holdfast/recipes'
 import { Database } from './database.ts'
 
@@ -11,7 +11,7 @@ const [file = 'shop.db'] = process.argv.slice(2)
 const database = new Database(file)
 const cluster = await connect(HOLDFAST_ADDRESS)
 const election = leaderElection(cluster.lockspace('jobs'), 'planner')
-process.once('SIGTERM', () => cluster.close({ drainMs: 20_000 }))
+onStopSignal(() => cluster.close())
 
 // An error that no line below handles ends the process. Whatever started it starts it again.
 await Promise.all([follow(), lead()]).catch((error) => {

@@ -118,8 +118,8 @@ def test_context_managers(locked, name):
     assert asyncio.run(main()) == (True, True)
 
 
-def test_what_the_body_starts_or_returns_is_a_result(locked, name, recwarn):
-    warnings.simplefilter("always")
+def test_a_result_that_still_runs_is_refused(locked, name):
+    refused = pytest.raises(TypeError, match="runs without the lock")
 
     def start():
         async def endless():
@@ -131,17 +131,19 @@ def test_what_the_body_starts_or_returns_is_a_result(locked, name, recwarn):
         return start()
 
     async def main():
-        tasks = [locked(start)(), await locked(start_async)()]
-        return is_held(name), [task.done() for task in tasks]
+        with refused:
+            locked(start)()
+        with refused:
+            await locked(start_async)()
 
     stop = threading.Event()
     with ThreadPoolExecutor() as pool:
-        future = locked(lambda: pool.submit(stop.wait, PATIENCE))()
-        assert (is_held(name), future.done(), stop.set()) == (False, False, None)
-        assert asyncio.run(main()) == (False, [False, False])
-        with locked(lambda: ExitStack())():
-            assert not is_held(name)
-    assert sum("runs without the lock" in str(one.message) for one in recwarn) == 3
+        with refused:
+            locked(lambda: pool.submit(stop.wait, PATIENCE))()
+        stop.set()
+    asyncio.run(main())
+    with locked(lambda: ExitStack())():
+        assert not is_held(name)
 
 
 def rows(name):

@@ -123,12 +123,10 @@ def test_a_blocking_call_beside_a_task_that_holds(name):
     assert finish(lambda: asyncio.run(main(blocking))) == ("EX", "LockDeadlock", True)
 
 
-@pytest.mark.filterwarnings("ignore:.*without the lock")
 def test_each_call_starts_its_executor_job_at_once(name):
     @lock(name)
     def start(jobs):
         jobs.append(asyncio.get_running_loop().run_in_executor(None, attempt, name))
-        return jobs[0]
 
     async def main():
         for jobs in ([], []):

@@ -19,6 +19,12 @@ export type {
 } from './contract/session-types.ts'
 export { toEnd } from './ledger/completions.ts'
 export type { Lane, Noted, Pending } from './ledger/lanes.ts'
+export {
+  type MirrorLog,
+  MirrorReader,
+  type MirrorRecord,
+} from './ledger/mirror.ts'
+export type { MirroredLock } from './ledger/session-lock.ts'
 export { isForStandIn, StandIn, type StandInLimits } from './machine/keepalive.ts'
 export { KeptUses } from './machine/kept-uses.ts'
 export type {
@@ -32,7 +38,7 @@ export { createRoutedSession, type RoutedSession } from './machine/session-machi
 export { describeAwaited, visible, wordsOfProgram } from './model/describe.ts'
 export type { EndReason, LockEnd, SessionEnd } from './model/end-reasons.ts'
 export type { ClientLimits } from './model/limits.ts'
-export { clientLimits, isClientLimits, REVOKED_MAX } from './model/limits.ts'
+export { clientLimits, isClientLimits, LONG_BLOCK_MS, REVOKED_MAX } from './model/limits.ts'
 export type {
   AwaitedSession,
   AwaitedSessions,
@@ -76,19 +82,11 @@ export type { BranchTarget } from './program/branches.ts'
 export { leaveRefusal } from './program/leave-refusal.ts'
 export type { Member } from './program/member.ts'
 export { ProgramMachine, type ProgramOutput } from './program/program-machine.ts'
-export { createLastingSession } from './route/failover-proxy.ts'
 export {
-  LoopRenewals,
-  type Renewal,
-  type SideConnection,
-  type SideTarget,
-} from './route/loop-renewals.ts'
-export type {
-  Connection,
-  ConnectionInput,
-  ConnectionOutput,
-  LastingInput,
-  LastingOutput,
-  LastingSession,
-} from './route/types.ts'
+  type KeepaliveInput,
+  type KeepaliveOutput,
+  KeepaliveSession,
+} from './route/keepalive-session.ts'
+export type { RouteState, SharedMemory } from './route/shared-session.ts'
+export type { Connection, ConnectionInput, ConnectionOutput } from './route/types.ts'
 export { STAND_IN_CALL } from './route/types.ts'

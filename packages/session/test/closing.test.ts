@@ -79,13 +79,3 @@ test.for([
   bench.dialed(2)
   expect(bench.take()).toEqual(['1 hang-up', 'dial', '2 hang-up'])
 })
-
-test('C3: a proxy that gives up closes nothing, because its program may not know yet', () => {
-  const bench = new LastingBench({ hasOthers: true, outliveMs: 0 })
-  bench.hold()
-  bench.ping()
-  bench.pong(1, 3_000, { extendedMs: 10_000 })
-  bench.cut(1)
-  bench.pass(2_000)
-  expect(bench.take()).toEqual(['ended'])
-})

@@ -1,6 +1,6 @@
 /** A lasting session whose nodes and program the test plays. Connection 1 leads to `n1`, and so on. */
 import { CLIENT_LIMITS } from '../src/index.ts'
-import { createLastingSession } from '../src/internal.ts'
+import { createLastingSession } from './failover-driver.ts'
 
 export const AUTHORITY_MS = 3_000
 
@@ -13,7 +13,7 @@ export class LastingBench {
   #terms
 
   constructor({ canMove = true, saves = false, hasOthers = false, ...terms } = {}) {
-    this.#terms = { outliveMs: 10_000, mayBreak: true, ...terms }
+    this.#terms = { outliveMs: 10_000, ...terms }
     this.facts = { saves, hasOthers }
     const first = { connection: 1, ...this.#terms }
     this.machine = createLastingSession({
@@ -99,8 +99,8 @@ export class LastingBench {
     this.event(connection, { ...this.#pings.get(connection), kind: 'pong', authorityMs, ...more })
   }
 
-  cut(connection, isOwn = false) {
-    this.put({ kind: 'disconnected', connection, reason: 'cut', isOwn })
+  cut(connection) {
+    this.put({ kind: 'disconnected', connection, reason: 'cut' })
   }
 
   #open(connection, node = `n${connection}`) {

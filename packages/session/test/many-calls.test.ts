@@ -1,10 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import type { SessionOutput } from '../src/index.ts'
 import type { LockCall } from '../src/internal.ts'
-import { CLIENT_LIMITS } from '../src/model/limits.ts'
-import { createLastingSession } from '../src/route/failover-proxy.ts'
 import { AHEAD_MAX } from '../src/route/node-connection.ts'
-import { type Bench, kinds, opened, readyBench } from './session-bench.ts'
+import { type Bench, kinds, readyBench } from './session-bench.ts'
 
 /** The calls that were sent, oldest first, without pings. */
 const callsIn = (outputs: readonly SessionOutput[]): readonly { kind: string; call: number }[] =>
@@ -53,18 +51,6 @@ describe('many calls at once', () => {
     const session = readyBench()
     for (let at = 0; at < 10_000; at += 1) session.put(request(1_000 + at))
     expect(callsIn(session.pong(3 + tookMs))).toHaveLength(window)
-  })
-
-  test('pass the proxy of a connection thread with the full window, however slow the node is', () => {
-    const first = { connection: 1, outliveMs: 0, mayBreak: true }
-    const proxy = createLastingSession({ limits: CLIENT_LIMITS, first, secret: 's' })
-    proxy.handle({ kind: 'event', connection: 1, event: opened }, 0)
-    for (let at = 0; at < 10_000; at += 1) proxy.handle({ kind: 'call', call: request(at + 1) }, 0)
-    for (const { call } of proxy.drain().filter(({ call }) => call?.kind === 'ping')) {
-      const event = { ...call, kind: 'pong', authorityMs: 1_000 }
-      proxy.handle({ kind: 'event', connection: 1, event }, 500)
-    }
-    expect(callsIn(proxy.drain())).toHaveLength(AHEAD_MAX)
   })
 
   test('get the full window back when the node is fast again', () => {

@@ -1,4 +1,4 @@
-// A program that blocks its event loop for longer than its locks would live without `mayBlockMs`.
+// A program that blocks its event loop for longer than its locks would live without its keepalive thread.
 import assert from 'node:assert'
 import { once } from 'node:events'
 import { isMainThread, parentPort, Worker } from 'node:worker_threads'
@@ -6,6 +6,8 @@ import { connect } from '@holdfast/client'
 import { createNode } from '@holdfast/node'
 
 const BLOCKED_MS = 5_000
+// The client reports such a block, and the tests expect no other output.
+process.removeAllListeners('warning')
 
 async function serve() {
   const node = await createNode({ name: 'n1', listen: { port: 0 } })
@@ -14,7 +16,7 @@ async function serve() {
 
 async function block() {
   const [address] = await once(new Worker(new URL(import.meta.url)), 'message')
-  const cluster = await connect(address, { mayBlockMs: 60_000 })
+  const cluster = await connect(address)
   const lock = await cluster.lockspace('names').acquire('name')
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, BLOCKED_MS)
   assert.ok(lock.held)

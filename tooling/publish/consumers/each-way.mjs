@@ -14,7 +14,7 @@ export async function takeEachWay(address) {
     assert.equal(await requestAll(cluster.lockspace('names'), [NAME], () => 'ran'), 'ran')
     await cluster.close()
   }
-  const cluster = await connect(address, { mayBlockMs: 60_000 })
+  const cluster = await connect(address)
   const lock = await cluster.lockspace('names').acquire(NAME)
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, BLOCKED_MS)
   lock.assertHeld()

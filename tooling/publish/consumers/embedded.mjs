@@ -14,7 +14,6 @@ export async function blockEmbedded(blockedMs, url = process.env.POSTGRES) {
     listen: { port: 0 },
     http: { port: 0 },
     quickStart: true,
-    connect: { mayBlockMs: 60_000 },
     onEvent({ kind, reason }) {
       if (kind === 'no-thread') said = reason
     },

@@ -90,7 +90,7 @@ test('`release` does not end a silent program that has locks in another branch',
   const [taken, other] = [await holdAt('n2'), await holdAt('n3')]
   deafen()
   const releasing = holdfast('release', taken.name, '--force', '--yes')
-  await delay(6_000)
+  await delay(13_000)
   const sessions = await Array.fromAsync(operator.sessions())
   expect(sessions.map(({ program }) => program.name)).toContain('silent')
   await taken.unlock()

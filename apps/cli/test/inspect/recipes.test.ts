@@ -8,7 +8,7 @@ import { holdfast } from '../support/in-process.ts'
 import { startOneNode } from '../support/one-node.ts'
 
 const open = await startOneNode()
-const work = () => new Promise<never>(() => undefined)
+const work = ({ signal }) => new Promise((resolve) => signal.addEventListener('abort', resolve))
 const begin = (...calls: readonly unknown[]) => void Promise.allSettled(calls)
 const said = async (...words: readonly string[]) => (await holdfast(...words)).stdout
 const flat = (text: string) => text.replace(/\s+/g, ' ')

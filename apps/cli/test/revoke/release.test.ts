@@ -1,4 +1,4 @@
-/** `release` meets a program that lives and does not answer, as one that blocks with `mayBlockMs`. It also meets lists that mislead. */
+/** `release` meets a program that lives and does not answer, as one that blocks its event loop. It also meets lists that mislead. */
 import type { Cluster, LockQueryFilter } from '@holdfast/client'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { release } from '../../src/commands/revoke/release.ts'
@@ -24,6 +24,7 @@ async function releaseBeside(
   others: readonly ReturnType<typeof held>[],
   blockMs = 600_000,
   own = held(1, 'payroll'),
+  isBlocked = true,
 ) {
   let locks = [own, ...others]
   const steps: string[] = []
@@ -32,6 +33,7 @@ async function releaseBeside(
     steps.push(`${Math.floor((performance.now() - since) / 1_000)} s: ${step}`)
   const cluster = {
     status: async () => ({}),
+    sessions: () => [{ ...holder, silentMs: isBlocked ? performance.now() - since : 0 }],
     locks: ({ filter }: { filter: LockQueryFilter }) =>
       locks.filter(({ resource }) => filter.resource === undefined || resource.name === 'payroll'),
     async revoke(target: string, why: string) {
@@ -46,6 +48,13 @@ async function releaseBeside(
   await vi.advanceTimersByTimeAsync(31_000)
   return { code: await code, steps: steps.slice(1) }
 }
+
+test('it leaves a program that runs the time to end its work', async () => {
+  expect((await releaseBeside([], 9_000, undefined, false)).steps).toEqual([
+    '0 s: revoke n1/3#1, it hangs',
+    '9 s: done: the holders have lost default/payroll',
+  ])
+})
 
 test('it ends the session of a program that loses nothing else by that', async () => {
   expect(await releaseBeside([below])).toEqual({

@@ -12,11 +12,6 @@ export async function setUp(address: string): Promise<{ cluster: Cluster; orders
   return { cluster, orders }
 }
 
-export async function connectToCompute(address: string): Promise<Cluster> {
-  const cluster = await connect(address, { mayBlockMs: 60_000 })
-  return cluster
-}
-
 export async function giveAway(
   orders: Lockspace,
   send: (message: string) => Promise<void>,

@@ -73,6 +73,7 @@ export {
   nameOfBytes,
   nameOfText,
   OrphanNotFoundError,
+  onStopSignal,
   redeem,
   SessionClosedError,
   textOfName,

@@ -208,6 +208,10 @@ const templates: TemplatesByKind = {
       `has fencing tokens for ${viewsLeft} more views, then it grants no lock that can write`,
   ),
   restarting: warn(({ reason }) => `was evicted and starts again: ${reason}`),
+  'program-blocked': warn(
+    ({ program, forMs }) =>
+      `keeps the locks of ${program}, which has blocked its event loop for ${seconds(forMs)}`,
+  ),
   deadlock: info(({ words: cycle }) => `ended a deadlock: ${cycle}`),
 }
 

@@ -3,6 +3,7 @@ import { performance, setTimeout } from '@holdfast/transport/timers'
 /** A signal may arrive twice: from the terminal or a supervisor, and again from a wrapper such as npm. */
 const REPEAT_MS = 1_000
 
+/** The stop of a long-running command. */
 export interface StopSignals {
   /** Resolves at the first signal. */
   readonly first: Promise<void>
@@ -12,6 +13,7 @@ export interface StopSignals {
   forget(): void
 }
 
+/** Listens for SIGTERM, SIGINT and these other signals. */
 export function watchStopSignals(...others: readonly NodeJS.Signals[]): StopSignals {
   const [first, second] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   let firstAt: number | undefined

@@ -43,8 +43,8 @@ export type EmbedOptions = (StoreNodeOptions | NodeOptions) & {
    */
   readonly reuse?: string
   /**
-   * With a store the node runs in a worker thread, so a blocked event loop does not stall it. With false it
-   * runs on the program's event loop, as it always does without a store. Default true.
+   * The node runs in a worker thread, so a blocked event loop does not stall it. With false it runs on the program's
+   * event loop, and a block counts as a pause. Default true.
    */
   readonly thread?: boolean
   /**
@@ -98,7 +98,7 @@ async function start(
     throw new NodeError('drainMs: the value must be a number of ms', { code: 'bad-options' })
   const node = await nodeFor(ofNode, thread)
   const cluster = await node
-    .connect({ detectDeadlocks, trackWork: closeOn.length > 0, ...connect })
+    .connect({ detectDeadlocks, trackWork: closeOn.length > 0 || Boolean(drainMs), ...connect })
     .catch(async (error: unknown) => {
       await node.close()
       throw error
@@ -175,6 +175,7 @@ const TROUBLES: readonly string[] = [
   'duplicate-name',
   'no-thread',
   'peer-unreachable',
+  'program-blocked',
   'record-put-back',
   'store-unsafe',
   'attachment-failed',

@@ -8,22 +8,19 @@ export async function startNode(
   thread: boolean,
 ): Promise<LocalNode> {
   checkNodeVersion(process.versions.node)
-  const { store } = options
-  if (store === undefined)
-    return await (await import('../run/create-node.ts')).createDaemonNode(options)
-  if (!thread) return await startOnThisLoop({ ...options, store })
+  if (!thread) return await startOnThisLoop(options)
   const { startThreadedNode } = await import('../thread/threaded-node.ts')
-  const threaded = await startThreadedNode({ ...options, store })
+  const threaded = await startThreadedNode(options)
   if (typeof threaded !== 'string') return threaded
-  const node = await startOnThisLoop({ ...options, store })
+  const node = await startOnThisLoop(options)
   options.onEvent?.({ kind: 'no-thread', part: 'node', reason: threaded })
   return node
 }
 
-async function startOnThisLoop(options: StoreNodeOptions): Promise<LocalNode> {
+async function startOnThisLoop(options: NodeOptions | StoreNodeOptions): Promise<LocalNode> {
   const { createDaemonNode } = await import('../run/create-node.ts')
   const { publishDeathAtExit } = await import('../thread/exit-thread.ts')
   const node = await createDaemonNode(options)
-  publishDeathAtExit(node, options.store)
+  if (options.store !== undefined) publishDeathAtExit(node, options.store)
   return node
 }

@@ -10,6 +10,7 @@ import { localPidIn } from '@holdfast/transport/internal/sockets'
 /** The usual bound on a session lease, after which the locks are free without a proof. */
 const WATCH_MS: Millis = 10_000
 
+/** What a node needs of its system to see a process end. */
 export interface ProcessTable {
   isPidFree(pid: number): boolean
   after(delayMs: Millis, action: () => void): void

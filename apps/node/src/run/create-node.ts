@@ -75,9 +75,8 @@ export interface LocalConnectOptions
     'name' | 'reconnect' | 'onCallbackError' | 'detectDeadlocks' | 'trackWork'
   > {
   /**
-   * How long this program may block its event loop without losing its locks, in ms, as in `connect()`. Has an
-   * effect only where `embed` runs the node in a worker thread. Default 7,000. If the node is given a `timing`,
-   * the default is 0, and the node's lease decides.
+   * Limits how long this program may block its event loop, in ms, as in `connect()`. Has an effect only where `embed`
+   * runs the node in a worker thread. Default: no limit.
    */
   readonly mayBlockMs?: number
 }

@@ -38,7 +38,7 @@ export interface StoreOutline
 
 export interface StartRequest {
   readonly options: Partial<Omit<NodeOptions, 'store' | 'fence' | 'onEvent'>>
-  readonly store: StoreOutline
+  readonly store: StoreOutline | undefined
   readonly hasFence: boolean
   /** A test runner may give the program another `process.env` than the one that a thread inherits. */
   readonly env: NodeJS.ProcessEnv

@@ -15,13 +15,13 @@ export async function serveNode(
   { options, store, hasFence, env }: StartRequest,
 ): Promise<Started> {
   Object.assign(process.env, env)
-  const threadStore = await createThreadStore(program, store)
+  const threadStore = store && (await createThreadStore(program, store))
   const node = await createNode({
     ...withBuffers(options),
-    store: threadStore,
+    ...(threadStore && { store: threadStore }),
     onEvent: sendEvents(program),
     ...(hasFence && { fence: (...target) => program.call('fence', ...target) }),
-  })
+  } as Parameters<typeof createNode>[0])
   void node.stopped.then((end) => program.notify('stopped', end))
   const closeSessions = serveSessions(program, () => node.openPort())
   program.serve({
@@ -33,7 +33,7 @@ export async function serveNode(
     async exit(storeMs, spec) {
       closeSessions()
       const proof = node.exit()
-      const usable = threadStore.needsProgram() ? spec && (await openForExit(spec)) : threadStore
+      const usable = threadStore?.needsProgram() ? spec && (await openForExit(spec)) : threadStore
       if (proof && usable) await publishDeaths(usable, proof, AbortSignal.timeout(storeMs))
     },
   })

@@ -12,7 +12,7 @@ import { untilAbort } from '../host/until-abort.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
 import { OF_CONNECT, OF_TLS } from '../options/option-names.ts'
-import type { NodeTls, StoreNodeOptions } from '../options/options.ts'
+import type { NodeOptions, NodeTls, StoreNodeOptions } from '../options/options.ts'
 import type { LocalConnectOptions, LocalNode } from '../run/create-node.ts'
 import type { StartEnd } from '../run/incarnation.ts'
 import { fromCloneable } from './cloneable.ts'
@@ -24,19 +24,19 @@ import { Rpc } from './rpc.ts'
 import { startWorker } from './start-worker.ts'
 import { receiveEvents } from './thread-events.ts'
 
-/** An embedded session cannot fail over, so it has no session timeout. Keepalives tolerate as long a block. */
-const MAY_BLOCK_MS = 7_000
+type Options = NodeOptions | StoreNodeOptions
 
 /**
  * Starts a node in a worker thread. Resolves with the reason if no thread can serve; no node has run then.
  * Rejects as `createNode` does.
  */
-export async function startThreadedNode(given: StoreNodeOptions): Promise<LocalNode | string> {
+export async function startThreadedNode(given: Options): Promise<LocalNode | string> {
   const { store, fence, onEvent, ...options } = given
   if (given.transport !== undefined) return 'it has a custom transport'
   const { check, read, swap, close } = Object(store)
   const callbacks = [fence, onEvent].filter((one) => one !== undefined)
-  if (![check, read, swap, close, ...callbacks].every(option.callback) || !isCloneable(options))
+  const ofStore = store === undefined ? [] : [check, read, swap, close]
+  if (![...ofStore, ...callbacks].every(option.callback) || !isCloneable(options))
     return 'its options cannot be sent to a thread'
   const loaded = await loadThread().catch(messageOf)
   if (typeof loaded === 'string') return `no thread can start (${loaded})`
@@ -76,13 +76,13 @@ class ThreadedNode implements LocalNode {
   httpAddress: string | undefined
   readonly #worker: Worker
   readonly #thread: ToThread
-  readonly #options: StoreNodeOptions
+  readonly #options: Options
   readonly #ports: ProgramPorts
   readonly #over = Promise.withResolvers<StartEnd>()
   #state: 'starting' | 'running' | 'ended' = 'starting'
   #closing: Promise<void> | undefined
 
-  constructor(worker: Worker, thread: ToThread, options: StoreNodeOptions) {
+  constructor(worker: Worker, thread: ToThread, options: Options) {
     this.#worker = worker
     this.#thread = thread
     this.#options = options
@@ -107,7 +107,7 @@ class ThreadedNode implements LocalNode {
     try {
       const started = await this.#thread.call('start', {
         options,
-        store: serveStore(this.#thread, store),
+        store: store && serveStore(this.#thread, store),
         hasFence: fence !== undefined,
         env: { ...process.env },
       })
@@ -128,7 +128,7 @@ class ThreadedNode implements LocalNode {
   }
 
   async openPort(given: LocalConnectOptions = {}): Promise<SessionPort> {
-    const { mayBlockMs = this.#options.timing === undefined ? MAY_BLOCK_MS : 0 } = given
+    const { mayBlockMs = Infinity } = given
     if (!option.millis(mayBlockMs))
       throw new NodeError('mayBlockMs: the value must be a number of ms', { code: 'bad-options' })
     const { pingMsMax } = clientLimits(this.#options.clientLimits)
@@ -168,13 +168,17 @@ class ThreadedNode implements LocalNode {
   #exit(): void {
     if (this.#state === 'ended') return
     this.#ports.abandonAll()
-    const spec = portableOf(this.#options.store)?.exitSpec()
+    const spec = this.#portable?.exitSpec()
     this.#thread.callBlocking(EXIT_MS, 'exit', EXIT_MS, isCloneable(spec) ? spec : undefined)
+  }
+
+  get #portable(): ReturnType<typeof portableOf> {
+    return this.#options.store && portableOf(this.#options.store)
   }
 
   #onEvent(event: NodeEvent): void {
     if (event.kind === 'started') this.address = event.address
-    if (event.kind === 'store-found') portableOf(this.#options.store)?.notePlace(event.store)
+    if (event.kind === 'store-found') this.#portable?.notePlace(event.store)
     this.#options.onEvent?.(event)
   }
 

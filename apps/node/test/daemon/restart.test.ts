@@ -197,14 +197,15 @@ test.concurrent('a program that blocks its event loop keeps its lock over the re
     address: node.address,
     token,
     name: 'a',
-    mayBlockMs: 60_000,
-    blockMs: 12_000,
+    blockMs: 17_000,
   }
   const file = fileURLToPath(new URL('../support/blocking-program.ts', import.meta.url))
   const words = ['--conditions=@holdfast/source', file, JSON.stringify(order)]
   const { stdout } = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'inherit'] })
   const lines = createInterface(stdout)[Symbol.asyncIterator]()
   await lines.next()
+  // By then only the thread can have renewed the lease.
+  await delay(4_000)
   await node.stop()
   // An ordinary promise of the node ends after 3 s.
   await delay(3_500)

@@ -1,5 +1,5 @@
 // @module-tag slow
-/** A program that may block its event loop keeps its locks meanwhile: see `mayBlockMs` of `connect`. */
+/** A program that blocks its event loop keeps its locks meanwhile. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
@@ -68,7 +68,7 @@ async function sessionOf(name: string): Promise<string> {
 test.concurrent('a program that blocks for longer than a promise lasts keeps its locks, and ends by itself', async ({
   expect,
 }) => {
-  const blocked = await block({ name: 'long', mayBlockMs: 60_000, blockMs: promiseMs + 2_000 })
+  const blocked = await block({ name: 'long', blockMs: promiseMs + 2_000 })
   const { at, ...report } = await blocked.report()
   expect(report).toEqual({ held: true, heldLater: true })
   expect(await blocked.handedOn).toBeGreaterThan(at)
@@ -87,7 +87,7 @@ test.concurrent.for<[string, number]>([
 })
 
 test.concurrent('a program that is stopped loses its locks, and reads why', async ({ expect }) => {
-  const blocked = await block({ name: 'stopped', mayBlockMs: LONG_MS, blockMs: LONG_MS })
+  const blocked = await block({ name: 'stopped', blockMs: LONG_MS })
   blocked.program.kill('SIGSTOP')
   await blocked.handedOn
   blocked.program.kill('SIGCONT')
@@ -97,7 +97,7 @@ test.concurrent('a program that is stopped loses its locks, and reads why', asyn
 test.concurrent('a session that an operator ends during a block is no standstill', async ({
   expect,
 }) => {
-  const blocked = await block({ name: 'revoked', mayBlockMs: LONG_MS, blockMs: LONG_MS })
+  const blocked = await block({ name: 'revoked', blockMs: LONG_MS })
   const session = await sessionOf('revoked')
   await cluster.revoke(session, 'the test wants it')
   await blocked.handedOn
@@ -109,7 +109,7 @@ test.concurrent('a session that an operator ends during a block is no standstill
 test.concurrent('the locks of a program that is killed during a block are free soon', async ({
   expect,
 }) => {
-  const blocked = await block({ name: 'killed', mayBlockMs: LONG_MS, blockMs: LONG_MS })
+  const blocked = await block({ name: 'killed', blockMs: LONG_MS })
   blocked.program.kill('SIGKILL')
   await expect(blocked.handedOn).resolves.toBeGreaterThan(0)
 })
@@ -120,7 +120,7 @@ test.concurrent.for([
 ])(
   'the thread does not wait for the debugger of $name',
   async ({ name, flags, options }, { expect }) => {
-    const order = { address: node.address, token, name, mayBlockMs: LONG_MS, blockMs: 0 }
+    const order = { address: node.address, token, name, blockMs: 0 }
     const args = [...flags, '--conditions=@holdfast/source', file, JSON.stringify(order)]
     const program = spawn(process.execPath, args, {
       env: { ...process.env, NODE_OPTIONS: options },
@@ -139,7 +139,8 @@ test.concurrent('a program that `node` gets as a text has a thread, which does n
   expect,
 }) => {
   const text = `import { connect } from '@holdfast/client'
-    await (await connect('${node.address}', { token: '${token}', mayBlockMs: 1 })).close()`
+    await using cluster = await connect('${node.address}', { token: '${token}' })
+    await cluster.lockspace('s').request('text', () => new Promise((end) => setTimeout(end, 500)))`
   const preload = fileURLToPath(new URL('./preload.cjs', import.meta.url))
   const words = ['--conditions=@holdfast/source', '-r', preload, '--input-type=module', '-e', text]
   const { stdout } = await promisify(execFile)(process.execPath, words, {

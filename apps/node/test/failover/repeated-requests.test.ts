@@ -17,7 +17,7 @@ test('an owner does not deadlock with its request from a lost session', async ()
       send: (call) => link.isCut || link.port.send(call),
       close: (reason) => link.isCut || link.port.close(reason),
       receive({ onEvents, onClose }) {
-        link.onClose = onClose
+        link.onEvents = onEvents
         const watch = (events) => {
           for (const { outcome, reason } of events)
             if (outcome === 'deadlock') cycle.resolve(reason)
@@ -36,7 +36,7 @@ test('an owner does not deadlock with its request from a lost session', async ()
   await expect.poll(() => near.locks()).toHaveLength(3)
 
   links[0].isCut = true
-  links[0].onClose('partitioned')
+  links[0].onEvents([{ kind: 'closed', reason: 'session-expired' }])
   expect(await cycle.promise).toMatch(/y wants in EX before it.*x wants in EX before it/)
   links[0].port.send({ kind: 'close', call: 0 })
   links[0].port.close('the node notices')

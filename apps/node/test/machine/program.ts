@@ -1,11 +1,7 @@
 /** A program with a lasting session at a `MachineCluster`. It reads its events and sends its pings in virtual time. */
 import { CLIENT_LIMITS, type SessionCall, type SessionEvent } from '@holdfast/session'
-import {
-  createLastingSession,
-  type LastingInput,
-  type LastingOutput,
-  type LastingSession,
-} from '@holdfast/session/internal'
+// @boundaries-ignore The test driver of a session is not published.
+import { createLastingSession } from '../../../../packages/session/test/failover-driver.ts'
 import { type MachineCluster, named } from './cluster.ts'
 
 const STEP_MS = 10
@@ -25,7 +21,7 @@ export class Program {
   /** Until when the program may rely on its locks. */
   trustedUntil = 0
   readonly #cluster: MachineCluster
-  readonly #machine: LastingSession
+  readonly #machine
   readonly #outliveMs: number
   readonly #first: number
   readonly #lines = new Map<number, { readonly start; read: number }>()
@@ -132,12 +128,12 @@ export class Program {
     this.call({ kind: 'ping', sent: 0 })
   }
 
-  #put(input: LastingInput): void {
+  #put(input): void {
     this.#machine.handle(input, this.#cluster.now)
     for (const output of this.#machine.drain()) this.#carryOut(output)
   }
 
-  #carryOut(output: LastingOutput): void {
+  #carryOut(output): void {
     if (output.kind === 'send') this.#send(output.connection, output.call)
     else if (output.kind === 'hang-up') this.#hangUp(output.connection)
     else if (output.kind === 'dial') this.#cluster.later(1, () => this.#dial())

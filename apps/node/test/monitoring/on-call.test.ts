@@ -1,4 +1,5 @@
 // @module-tag slow
+import { once } from 'node:events'
 import { leaderElection } from '@holdfast/client/recipes'
 import { expect, test } from 'vitest'
 import { logMessageOf } from '../../src/daemon/log-messages.ts'
@@ -6,7 +7,7 @@ import { createNode } from '../../src/index.ts'
 
 /** Two candidates, whose wait must not count as long. */
 function standBy(space, name = 'leader') {
-  const lead = () => leaderElection(space, name).lead('me', () => new Promise(() => undefined))
+  const lead = () => leaderElection(space, name).lead('me', ({ signal }) => once(signal, 'abort'))
   void Promise.allSettled([lead(), lead()])
 }
 

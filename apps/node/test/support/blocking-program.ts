@@ -8,7 +8,7 @@ export interface BlockingOrder {
   readonly token: string
   /** The name of the lock. */
   readonly name: string
-  readonly mayBlockMs: number
+  readonly mayBlockMs?: number
   readonly blockMs: number
 }
 

@@ -17,7 +17,6 @@ import gc
 import inspect
 import sys
 import threading
-import warnings
 from collections.abc import AsyncGenerator, Callable, Generator, Iterator
 from types import FunctionType, MethodType
 from typing import Any, Protocol
@@ -50,7 +49,7 @@ class Blocks:
         if _is_running(result):
             what = f"the {type(result).__name__} that {self._name} returns runs without the lock"
             advice = "finish it in the function, or use `with` there if that is intended"
-            warnings.warn(f"{what}: {advice}", RuntimeWarning, stacklevel=3)
+            raise TypeError(f"{what}: {advice}")
         return runner_of_result(result)
 
 

@@ -11,6 +11,8 @@ export interface WatchedCall extends Queued<WatchedCall> {
   onTimeout(): void
   /** A graceful `close` has begun. */
   onDrain?(): void
+  /** The call has held up a `close` for long. */
+  onLongDrain?(): void
   /** The signal has aborted. */
   handleEvent(): void
 }

@@ -38,7 +38,7 @@ function textOfEnd({ reason, detail }: LockEnd | SessionEnd): string {
 function adviceOn({ reason, detail }: LockEnd): string {
   const isStall = reason === 'stalled' && !detail?.startsWith('this machine')
   return isStall || reason === 'session-expired'
-    ? "; the cluster's `sessionTimeoutMs` can cover 7 s; if the event loop may block for longer, allow that with the option `mayBlockMs`"
+    ? "; the cluster's `sessionTimeoutMs` can cover a pause of 7 s; a blocked event loop is limited only by `mayBlockMs`, or where no thread can run"
     : ''
 }
 
@@ -57,9 +57,7 @@ abstract class LockError extends PlainError {
 /**
  * The lock can no longer be relied on. Stop writing: a write without the fencing token may be overwritten.
  *
- * The lock's signal aborts with this error before the cluster can grant the lock to another program. The one
- * exception is a program with `outliveMs: 0` whose connection is closed from outside. See "Who may connect"
- * in the README of the node.
+ * The lock's signal aborts with this error before the cluster can grant the lock to another program.
  */
 export class LockLostError extends LockError {
   override readonly name = 'LockLostError'

@@ -16,8 +16,8 @@ directory, or the program a second address. lock.backUp() checks one lock.`,
 Until a later query for them succeeds, it loses its locks when its node stops.
 Give it several addresses, or remove this cause:`,
   thread: `the client cannot start a thread.
-A long loop of lock calls may then cost this program its locks.
-Await the calls in batches, or remove this cause:`,
+Synchronous work then counts as a pause, and may cost this program its locks.
+Keep such work short, or remove this cause:`,
 }
 
 export const warned: Set<string> = sharedValue('warned', new Set())

@@ -4,19 +4,23 @@
  * Invariant: the listener stays until the stop has ended. Without it a repeated signal would end the process, and so
  * would a library that ends it when it finds no other listener.
  */
+import type { EventEmitter } from 'node:events'
 import { constants } from 'node:os'
 import type { Instant } from '@holdfast/primitives'
 import { performance } from '@holdfast/transport/timers'
 import { assertCallback } from './check-options.ts'
 import { sharedValue } from './copies.ts'
 
+/** A signal that asks a process to stop. */
+type StopSignal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGQUIT' | 'SIGUSR2' | 'SIGBREAK'
+
 /** A SIGINT so long after the stop has begun is a second Ctrl-C. */
 const REPEAT_MS = 1_000
-const STOP_SIGNALS: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT']
+const STOP_SIGNALS: readonly StopSignal[] = ['SIGTERM', 'SIGINT']
 
 interface Watcher {
-  readonly signals: readonly NodeJS.Signals[]
-  readonly stop?: (signal: NodeJS.Signals) => unknown
+  readonly signals: readonly StopSignal[]
+  readonly stop?: () => unknown
   /** True if the program ends its process by itself. Otherwise the signal is raised again after the stop. */
   readonly isOfProgram?: true
   /** When its stop has begun. */
@@ -28,14 +32,14 @@ const shared = sharedValue('stopSignals', {
   watchers: new Set<Watcher>(),
   handler: onSignal,
   /** The first signal since there are watchers, and whether the program has had a handler for it. */
-  first: undefined as { readonly signal: NodeJS.Signals; readonly isHandled: boolean } | undefined,
+  first: undefined as { readonly signal: StopSignal; readonly isHandled: boolean } | undefined,
 })
 
 /**
  * Calls `stop` once, at the first SIGTERM or SIGINT. Repeated signals are ignored, but a second Ctrl-C ends the
  * process. Returns a function that removes the handler.
  */
-export function onStopSignal(stop: (signal: NodeJS.Signals) => unknown): () => void {
+export function onStopSignal(stop: () => unknown): () => void {
   assertCallback('the argument of onStopSignal', stop)
   return watchSignals({ signals: STOP_SIGNALS, stop, isOfProgram: true })
 }
@@ -48,10 +52,10 @@ export function deferStopSignals(): () => void {
 /** Returns a function for the end of the stop. */
 export function watchSignals(watcher: Watcher): () => void {
   const { watchers, handler } = shared
-  const unwatched = (): readonly NodeJS.Signals[] =>
+  const unwatched = (): readonly StopSignal[] =>
     [...new Set(watcher.signals)].filter((signal) => watchersOf(signal).length === 0)
   // Prepend, so that the program's `once` listeners are still registered when the handler counts them.
-  for (const signal of unwatched()) process.prependListener(signal, handler)
+  for (const signal of unwatched()) (process as EventEmitter).prependListener(signal, handler)
   watchers.add(watcher)
   return () => {
     if (!watchers.delete(watcher)) return
@@ -63,11 +67,11 @@ export function watchSignals(watcher: Watcher): () => void {
   }
 }
 
-function watchersOf(signal: NodeJS.Signals): readonly Watcher[] {
+function watchersOf(signal: StopSignal): readonly Watcher[] {
   return [...shared.watchers].filter(({ signals }) => signals.includes(signal))
 }
 
-function onSignal(signal: NodeJS.Signals): void {
+function onSignal(signal: StopSignal): void {
   const [watchers, now] = [watchersOf(signal), performance.now()]
   const hasOtherListener = process.listenerCount(signal) - signalExitListeners() > 1
   const isLate = watchers.some(({ since = now }) => now - since >= REPEAT_MS)
@@ -80,7 +84,7 @@ function onSignal(signal: NodeJS.Signals): void {
   shared.first ??= { signal, isHandled }
   for (const watcher of watchers.filter(({ since }) => since === undefined)) {
     watcher.since = now
-    watcher.stop?.(signal)
+    watcher.stop?.()
   }
 }
 
@@ -93,7 +97,7 @@ function signalExitListeners(): number {
   return emitters.reduce((sum, emitter) => sum + (emitter?.count ?? 0), 0)
 }
 
-function terminate(signal: NodeJS.Signals): void {
+function terminate(signal: StopSignal): void {
   // Linux discards a signal for process 1 unless it has a handler. Shells report a signal with this exit code.
   if (process.pid === 1) process.exit(128 + constants.signals[signal])
   process.kill(process.pid, signal)

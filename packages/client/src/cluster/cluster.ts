@@ -40,7 +40,7 @@ export interface CloseOptions {
 const isCloseOptions = isShape<CloseOptions>({}, { drainMs: option.millis })
 
 const OF_CLUSTER = optionNames(`openPort others name portsMax reconnect backUpFirst detectDeadlocks
-  trackWork onCallbackError limits clock`)
+  trackWork onCallbackError limits clock keepalive`)
 
 /**
  * A program's handle to the cluster. It keeps a session on one node, and opens a new one when that is lost.

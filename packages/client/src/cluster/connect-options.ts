@@ -8,7 +8,7 @@ import type { ClusterOptions } from '../session/cluster-options.ts'
 
 /** How `connect` finds a node, and how the sessions behave. */
 export interface ConnectOptions
-  extends Omit<ClusterOptions, 'openPort' | 'others' | 'portsMax' | keyof Tuning>,
+  extends Omit<ClusterOptions, 'openPort' | 'others' | 'portsMax' | 'keepalive' | keyof Tuning>,
     DialOptions {
   /** Aborts the attempt to connect. It does not end an open session. */
   readonly signal?: AbortSignal
@@ -19,12 +19,8 @@ export interface ConnectOptions
    */
   readonly sessionTimeoutMs?: Millis
   /**
-   * How long this program may block its event loop without losing its locks, in ms. Above 0 the connection
-   * runs in a keepalive thread, which renews the session lease meanwhile. A hung program loses its locks up
-   * to 3 s after this time. Default: no thread, and the session timeout decides.
-   *
-   * The thread also performs session failover when the node fails or leaves. A blocked program cannot release
-   * a lock that others want.
+   * Limits how long this program may block its event loop, in ms: it loses its locks up to 3 s after that. By default
+   * a thread keeps them through synchronous work of any length. With 0 no thread starts.
    */
   readonly mayBlockMs?: Millis
   /**

@@ -4,10 +4,10 @@ import { checkedOptions } from '../base/check-options.ts'
 import { isAddress, readAddresses } from '../connection/addresses.ts'
 import { createPortOpener, OUTLIVE_MS, withReports } from '../connection/dial.ts'
 import { createBranchDial, type DialBranch } from '../connection/direct.ts'
-import { createThreadDial, dialWithSide } from '../connection/thread/dial-in-thread.ts'
+import { createOtherNodes } from '../connection/node-discovery.ts'
+import { dialForThread, ThreadKeepalive } from '../connection/thread/keepalive.ts'
 import { SessionManager } from '../manager/session-manager.ts'
 import type { ClusterOptions } from '../session/cluster-options.ts'
-import { createOtherNodes } from '../session/node-discovery.ts'
 import type { Session } from '../session/session.ts'
 import { type Cluster, clusterOf, createManager, openCluster } from './cluster.ts'
 import {
@@ -130,10 +130,9 @@ function isPlainObject(value: unknown): value is ConnectOptions {
 }
 
 function branchDialOf(list: readonly string[], options: TunedOptions): DialBranch | undefined {
-  const { mayBlockMs = 0, direct = true, follow = true } = options
-  // A keepalive thread, `reconnect: false` and a limit on pending calls each imply a single connection.
-  const staysOnOne =
-    mayBlockMs > 0 || options.reconnect === false || options.limits?.pendingCallsMax !== undefined
+  const { direct = true, follow = true } = options
+  // `reconnect: false` and a limit on pending calls each imply a single connection.
+  const staysOnOne = options.reconnect === false || options.limits?.pendingCallsMax !== undefined
   const follows = follow && list.length === 1
   return direct && !staysOnOne ? createBranchDial(list, options, follows) : undefined
 }
@@ -174,7 +173,7 @@ export async function connectOnBehalf(
   >,
   wrap: (port: SessionPort) => SessionPort,
 ): Promise<Sessions> {
-  const { mayBlockMs: _, ...options } = { ...given, limits: limitsOf(given) }
+  const options = { ...given, limits: limitsOf(given), mayBlockMs: 0 }
   const plain = clusterOptionsOf(addresses, { ...options, outliveMs: OUTLIVE_MS })
   const openPort: ClusterOptions['openPort'] = (...how) => plain.openPort(...how).then(wrap)
   const manager = new SessionManager({ ...plain, openPort, detectDeadlocks: true })
@@ -202,15 +201,15 @@ function limitsOf({ limits, sessionTimeoutMs, mayBlockMs = Infinity }: TunedOpti
 
 function clusterOptionsOf(list: readonly string[], options: ConnectOptions): ClusterOptions {
   const { cluster, token, order, tls, patienceMs, outliveMs, sessionTimeoutMs, ...others } = options
-  const { signal, mayBlockMs = 0, follow = true, direct, ...clusterOptions } = others
+  const { signal, mayBlockMs = Infinity, follow = true, direct, ...clusterOptions } = others
   const limits = limitsOf(options)
-  const dial =
-    mayBlockMs > 0
-      ? createThreadDial({ ...limits, mayBlockMs, lasts: options.reconnect ?? true }, token)
-      : dialWithSide
   const discovery = follow && list.length === 1 && createOtherNodes(list[0] ?? '', options)
-  const reporting = discovery ? withReports(dial, discovery.onReport) : dial
+  const reporting = discovery ? withReports(dialForThread, discovery.onReport) : dialForThread
   const openPort = withNoNodeWarning(createPortOpener(list, options, reporting))
   const following = discovery && { others: discovery }
-  return { portsMax: list.length, ...following, ...clusterOptions, limits, openPort }
+  const tokens = discovery ? discovery.tokens : undefined
+  const blocking = mayBlockMs > 0 && {
+    keepalive: new ThreadKeepalive({ mayBlockMs, given: list, tokens }),
+  }
+  return { portsMax: list.length, ...following, ...blocking, ...clusterOptions, limits, openPort }
 }

@@ -46,7 +46,7 @@ export function createChannelPort(
     if (closed) return
     closed = true
     channel.close(reason)
-    events?.onClose(reason, true)
+    events?.onClose(reason)
   }
   const calls = new CallQueue(channel, wire, fail)
 

@@ -61,7 +61,7 @@ export const OUTLIVE_MS = 10_000
  * `outliveMs` caps the session lease, and a lease shorter than this would be unusable. Smaller values count
  * as not given.
  */
-export const OUTLIVE_MS_MIN = 100
+const OUTLIVE_MS_MIN = 100
 
 const OF_DIAL = optionNames('cluster token order patienceMs outliveMs', {
   tls: optionNames('cert key ca caFile'),
@@ -235,7 +235,7 @@ export const dialOnce: Dial = async (addresses, dialing, signal) => {
   return outcome
 }
 
-export function reportOf(addresses: readonly string[], { port, at }: Dialed): DialReport {
+function reportOf(addresses: readonly string[], { port, at }: Dialed): DialReport {
   const isDirect = port.mayBreak === false
   return { address: addresses[at] ?? '', isDirect, missed: addresses.slice(0, at) }
 }

@@ -7,7 +7,7 @@ import type { NodeStatus, SessionPort } from '@holdfast/session/internal'
 import { isLocalAddress } from './addresses.ts'
 import { createPortOpener, type DialOptions } from './dial.ts'
 import { addressFor, isSameEndpoint, textOfAddress } from './member-addresses.ts'
-import { dialWithSide } from './thread/dial-in-thread.ts'
+import { dialForThread } from './thread/keepalive.ts'
 
 /** `outliveMs` caps each lease, and a failover needs as much as the fastest timing gives. */
 const OUTLIVE_MS_MIN = 1_000
@@ -28,7 +28,7 @@ export function createBranchDial(
   return async (node, status, signal) => {
     const address = directAddress(given, status, node, follows)
     if (address === undefined) throw new Error(`the program has no direct address of ${node}`)
-    const openPort = createPortOpener([address], { ...options, patienceMs: 0 }, dialWithSide)
+    const openPort = createPortOpener([address], { ...options, patienceMs: 0 }, dialForThread)
     const port = await openPort(signal)
     if ((port.outliveMs ?? 0) >= OUTLIVE_MS_MIN) return port
     const reason = 'with this outliveMs, a branch could not fail over'

@@ -11,10 +11,10 @@ import type {
   ConnectionInput,
   ConnectionOutput,
   SessionPort,
-  SessionPortEvents,
 } from '@holdfast/session/internal'
 import type { SessionClock } from '../base/guarded-clock.ts'
 import { type Alarm, createAlarm } from '../base/waiting.ts'
+import { OUTLIVE_MS } from './dial.ts'
 import type { Seeker } from './dial-order.ts'
 
 /** Opens a port to the next node. If it retries internally, it calls `onFailed` after each failed round. */
@@ -36,10 +36,11 @@ const FIRST = 1
 
 /** Describes a port to the state machine. */
 export function connectionOf(
-  { outliveMs = 0, mayBreak = true }: SessionPort,
+  { outliveMs, isEmbedded, shortcut }: SessionPort,
   connection: number = FIRST,
 ): Connection {
-  return { connection, outliveMs, mayBreak }
+  // With 0, a node of 0.4.0 would free the locks of a program that fails over.
+  return { connection, outliveMs: outliveMs || (isEmbedded || shortcut ? 0 : OUTLIVE_MS) }
 }
 
 export abstract class Driver<Input, Output extends { readonly kind: string }> {
@@ -69,7 +70,10 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     this.#lostMs = clock.lostMs?.() ?? 0
     this.#alarm = createAlarm(
       () => clock.now(),
-      () => this.put({ kind: 'tick' }),
+      () => {
+        this.onTurn?.()
+        this.put({ kind: 'tick' })
+      },
     )
   }
 
@@ -77,6 +81,9 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
 
   /** See `Seeker`. Default true. */
   protected isUrgent?(): boolean
+
+  /** Runs when the event loop calls this driver. */
+  protected onTurn?(): void
 
   /** Runs after the last output. */
   protected onExecuted?(): void
@@ -121,7 +128,7 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     else this.execute(output)
   }
 
-  protected portOf({ connection }: Connection): SessionPort | undefined {
+  protected portOf(connection: number): SessionPort | undefined {
     return this.#ports.get(connection)
   }
 
@@ -143,8 +150,9 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     return this.#closing.signal.aborted
   }
 
-  protected listen(connection: number = FIRST, more: Pick<SessionPortEvents, 'onNews'> = {}): void {
+  protected listen(connection: number = FIRST): void {
     const onEvents = (events: readonly SessionEvent[]): void => {
+      this.onTurn?.()
       // One reading of the clock serves all events, because no code of the program runs between them.
       const now = this.clock.now()
       this.catchUp(now)
@@ -152,11 +160,10 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
       this.executeAll()
     }
     this.#ports.get(connection)?.receive({
-      ...more,
       onEvents,
-      onClose: (reason, isOwn = false) => {
+      onClose: (reason) => {
         this.#hangUp(connection)
-        this.put({ kind: 'disconnected', connection, reason, isOwn })
+        this.put({ kind: 'disconnected', connection, reason })
       },
     })
   }

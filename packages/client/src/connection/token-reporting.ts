@@ -4,15 +4,20 @@
  */
 import { createHash } from 'node:crypto'
 import type { SessionEvent } from '@holdfast/session'
+import type { SessionPort } from '@holdfast/session/internal'
 import { freshToken, type TokenSource } from './fresh-token.ts'
-import type { PortWithSide } from './side-connection.ts'
 
-/** The next ping carries the answer. A port with `lasts` is left alone: its connection thread answers. */
+export interface PortWithToken extends SessionPort {
+  /** The token that the program has given since the dial, if any. */
+  newestToken?(): string | undefined
+}
+
+/** The next ping carries the answer. */
 export function withTokenReporting(
-  port: PortWithSide,
+  port: SessionPort,
   source: TokenSource | undefined,
-): PortWithSide {
-  if (typeof source !== 'function' || port.lasts === true) return port
+): PortWithToken {
+  if (typeof source !== 'function') return port
   let tokenDigest: string | undefined
   let newest: string | undefined
   const note = (token: string): void => {
@@ -21,7 +26,7 @@ export function withTokenReporting(
   }
   return {
     ...port,
-    openSide: (target) => port.openSide?.(target, newest),
+    newestToken: () => newest,
     send(call) {
       const isAnswer = call.kind === 'ping' && tokenDigest !== undefined
       port.send(isAnswer ? { ...call, tokenDigest: tokenDigest as string } : call)
@@ -33,7 +38,7 @@ export function withTokenReporting(
         if (events.some(wantsToken)) freshToken(source, undefined).then(note, () => undefined)
         given.onEvents(events)
       }
-      port.receive({ onEvents, onClose: (reason, isOwn) => given.onClose(reason, isOwn) })
+      port.receive({ onEvents, onClose: (reason) => given.onClose(reason) })
     },
   }
 }

@@ -203,6 +203,10 @@ class Acquisition extends WaitingCall<Lock> {
     })
   }
 
+  onLongDrain(): void {
+    this.failAtCaller(() => new SessionClosedError({ reason: 'asked' }))
+  }
+
   async #isForRunningWork(): Promise<boolean> {
     const [{ drain, tasks }, { resolve }] = [this.manager, this]
     const { space, runsCallback } = this.#context

@@ -59,6 +59,8 @@ export class Drain {
   /** The tasks that await `close`, and their locks. */
   readonly #ofCallers = new WeakSet<object>()
   #warnAt: Instant = Infinity
+  /** The calls that were waiting at the last look. */
+  #waiting = { calls: new Set<object>(), at: -Infinity }
 
   constructor(host: Host) {
     this.#host = host
@@ -101,12 +103,22 @@ export class Drain {
     for (const lock of this.#host.tasks.all().flatMap(handlesOf)) this.#ofTasks.add(lock)
     for (const lock of rules.signalsWork ? this.#awaited(rules) : [])
       lock.askToStop(this.signal.reason)
+    if (rules.signalsWork) this.#failLongWaits()
     if (timeoutClock.now() < this.#warnAt) return
     this.#warnAt = Infinity
     const names = Array.from(this.#awaited(rules), ({ resource }) => textOfResource(resource))
     const more = names.length > NAMED_MAX ? [`and ${names.length - NAMED_MAX} more`] : []
     const detail = [...names.slice(0, NAMED_MAX).map(visible), ...more].join('\n') || 'lost locks'
     process.emitWarning(STILL_WAITING, { type: 'HoldfastCloseWarning', detail })
+  }
+
+  /** Signalled work may still take further locks, but a deadlock among those must not keep it from ending. */
+  #failLongWaits(): void {
+    const { calls, at } = this.#waiting
+    if (timeoutClock.now() < at + WARN_AFTER_MS) return
+    const waiting = [...this.#host.watcher.all()]
+    this.#waiting = { calls: new Set(waiting), at: timeoutClock.now() }
+    for (const call of waiting) if (calls.has(call)) call.onLongDrain?.()
   }
 
   #awaited({ awaitsAcquired }: DrainRules): Iterable<LockRecord> {

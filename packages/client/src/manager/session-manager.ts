@@ -22,9 +22,10 @@ import { isNoNodeUp } from '../base/retry.ts'
 import { abortable, createAlarm } from '../base/waiting.ts'
 import type { DialBranch } from '../connection/direct.ts'
 import type { DialNext } from '../connection/driver.ts'
+import type { Keepalive } from '../connection/keepalive-contract.ts'
+import { discover } from '../connection/node-discovery.ts'
 import { KeptLocks } from '../lock/kept-locks.ts'
 import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
-import { discover } from '../session/node-discovery.ts'
 import { RunningTasks } from '../session/running-tasks.ts'
 import { Session, type SessionHost } from '../session/session.ts'
 import { TaskReporter } from '../session/task-reporter.ts'
@@ -91,6 +92,7 @@ export class SessionManager implements SessionHost {
   #nextReview: PromiseWithResolvers<void> | undefined
   #dialing: Promise<void> | undefined
   #learnTimer: NodeJS.Timeout | undefined
+  #keepalive: Keepalive | undefined
   #calls = 0
   /** When `keepAlive` first ran in this turn of the event loop. */
   #turnSince: Instant | undefined
@@ -119,6 +121,11 @@ export class SessionManager implements SessionHost {
   configure(options: ClusterOptions, dialBranch: DialBranch | undefined): void {
     this.#options = options
     this.#dialBranch = dialBranch
+  }
+
+  keepalive(): Keepalive | undefined {
+    this.#keepalive ??= this.#options.keepalive
+    return this.#keepalive
   }
 
   /** The session that holds the program's locks, even during a failover. */
@@ -226,7 +233,7 @@ export class SessionManager implements SessionHost {
     if (this.#calls === 0) this.keepAlive()
   }
 
-  /** Pings from within a long loop of calls: see C8 and C9 in `moves.md`. */
+  /** Pings from within a long loop of calls: see C8 in `moves.md`. */
   keepAlive(): void {
     const now = this.#clock.now()
     if (this.#turnSince === undefined)
@@ -234,8 +241,7 @@ export class SessionManager implements SessionHost {
         this.#turnSince = undefined
       })
     this.#turnSince ??= now
-    if (now - this.#turnSince >= LONG_LOOP_MS)
-      for (const one of this.sessions) one.onLongLoop(this.#turnSince, now)
+    if (now - this.#turnSince >= LONG_LOOP_MS) for (const one of this.sessions) one.onLongLoop(now)
   }
 
   afterCalls(
@@ -335,8 +341,8 @@ export class SessionManager implements SessionHost {
 
   #drive(port: SessionPort, target: BranchTarget | undefined): void {
     const { name, limits } = this.#options
-    // An embedded node dies with the program, and a threaded port fails over by itself.
-    const staysOnPort = port.isEmbedded || port.shortcut || port.readNews || port.lasts
+    // An embedded node dies with the program.
+    const staysOnPort = port.isEmbedded || port.shortcut
     const dial = this.reconnect && !staysOnPort ? this.#dial : undefined
     const create = (options: RoutedOptions): Member => this.machine.onDialed(options, target)
     const session = new Session(
@@ -373,9 +379,6 @@ export class SessionManager implements SessionHost {
       if (end.reason !== 'asked' || this.#closing.signal.aborted)
         runAll(this.closedCallbacks, end, this)
     })
-    // A thread must know the other nodes before the program has a lock, because the program may block from then on.
-    if (session.port.setOthers !== undefined)
-      await new Promise<void>((resolve) => void this.learn(session, resolve).then(resolve))
     const openings = [...this.openSpaces.values()].map((reopen) => reopen(session))
     await Promise.all(openings).catch(() => session.close())
     this.step(() => this.machine.onPrepared(session.machine))
@@ -389,15 +392,12 @@ export class SessionManager implements SessionHost {
   }
 
   /** Node discovery: a program with one address periodically asks its node for the others. */
-  async learn(session: Session, onChange?: () => void): Promise<void> {
+  async learn(session: Session): Promise<void> {
     const { others } = this.#options
     if (others === undefined || !this.reconnect || this.#closing.signal.aborted) return
     clearTimeout(this.#learnTimer)
     this.#learnTimer = setTimeout(() => this.present && this.learn(this.present), LEARN_MS).unref()
-    await discover(session, others, this.#closing.signal, () => {
-      session.port.setOthers?.(others.tokens)
-      onChange?.()
-    })
+    await discover(session, others, this.#closing.signal)
   }
 
   onNodeLeaving(session: Session, forMs: Millis): void {

@@ -4,7 +4,8 @@ import type { ClientLimits, SessionPort } from '@holdfast/session/internal'
 import type { ConnectError } from '../base/errors.ts'
 import type { SessionClock } from '../base/guarded-clock.ts'
 import type { Seeker } from '../connection/dial-order.ts'
-import type { OtherNodes } from './node-discovery.ts'
+import type { Keepalive } from '../connection/keepalive-contract.ts'
+import type { OtherNodes } from '../connection/node-discovery.ts'
 
 /** How a cluster object opens its sessions. */
 export interface ClusterOptions {
@@ -53,9 +54,11 @@ export interface ClusterOptions {
   readonly detectDeadlocks?: boolean
   /**
    * Gives each callback an async context, so that `close` refuses none of its calls behind a timer or a job
-   * queue. Before Node.js 24 that slows each `await` while a callback runs. Default false; true in `embed` with `closeOn`.
+   * queue. Before Node.js 24 that slows each `await` while a callback runs. Default false; true in `embed` with `closeOn` or `drainMs`.
    */
   readonly trackWork?: boolean
+  /** Lets a thread renew the leases while the program blocks. `connect` sets it. */
+  readonly keepalive?: Keepalive
   /** Gets the error of a callback, because no caller could catch it. Default: a process warning. */
   readonly onCallbackError?: (error: unknown) => void
   /** A session's limits and timeouts. Each has a default. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { isAddress, readAddresses } from '../../src/connection/addresses.ts'
-import { createOtherNodes, otherAddresses } from '../../src/session/node-discovery.ts'
+import { createOtherNodes, otherAddresses } from '../../src/connection/node-discovery.ts'
 
 test.each([
   ['localhost', 'ws://localhost:7400'],
@@ -102,9 +102,8 @@ test('the programs of a large cluster discover different members', async () => {
   const chosen = new Set<string>()
   for (let program = 0; program < 10; program += 1) {
     const others = createOtherNodes('ws://127.0.0.1:7400', { token: 'a-token-for-the-clients' })
-    await others.learn({ node: 'n0', members }, new AbortController().signal, () => {
-      for (const address of others.tokens.keys()) chosen.add(address)
-    })
+    await others.learn({ node: 'n0', members }, new AbortController().signal)
+    for (const address of others.tokens.keys()) chosen.add(address)
   }
   expect(chosen.size).toBeGreaterThan(4)
 })

@@ -23,6 +23,6 @@ test('a call that meets the end of the connection does not make that end its own
 
 test('the port ends a connection whose queue overflows', async () => {
   const { channel, onClose } = await portAfter(['full', 'refused'])
-  expect(onClose.mock.calls).toEqual([['the connection takes nothing more', true]])
+  expect(onClose.mock.calls).toEqual([['the connection takes nothing more']])
   expect(channel.close).toHaveBeenCalledOnce()
 })

@@ -3,9 +3,9 @@
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { warned } from '../../src/base/fallback-warning.ts'
 import { createCluster } from '../../src/cluster/cluster.ts'
+import { createOtherNodes } from '../../src/connection/node-discovery.ts'
 import { handOver, redeem } from '../../src/hand-over/hand-over.ts'
 import { runOnce } from '../../src/recipes/run-once.ts'
-import { createOtherNodes } from '../../src/session/node-discovery.ts'
 import { TestNode } from '../../src/testing/test-node.ts'
 
 const NIGHTLY = { atLeastMs: 600_000, returnEarly: true }

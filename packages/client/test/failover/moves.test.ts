@@ -135,7 +135,6 @@ describe('one address for many nodes', () => {
 })
 
 test.each([
-  ['a port says nothing of how it ends', { outliveMs: 0 }, {}],
   ['the node has version 1', { version: 1 }, {}],
   ['the program does not reconnect', {}, { reconnect: false }],
 ])('locks end with the connection when %s', async (_, settings, options) => {

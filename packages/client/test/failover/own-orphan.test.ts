@@ -18,11 +18,11 @@ function loseGrant(nodes: SeveralNodes): Promise<void> {
 }
 
 test('the call is in doubt when its session ends', async () => {
-  await using program = await connect(0)
+  await using program = await connect(60_000)
   const { nodes, space } = program
   const [asked, plain] = [space.acquire('a', persistent), space.acquire('b')]
   await loseGrant(nodes)
-  nodes.cut(nodes.line(0))
+  nodes.line(0).client.onEvents([{ kind: 'closed', reason: 'session-expired' }])
   await expect(asked).rejects.toMatchObject(inDoubt)
   expect([(await plain).held, (await space.acquireOrphan('a')).held]).toEqual([true, true])
 })

@@ -19,8 +19,7 @@ export type SessionInput =
   | AskedOfLock
   | AskedOfNode
   | { readonly kind: 'event'; readonly event: SessionEvent }
-  /** `isOwn`: the client closed the connection, so the node may still be alive. */
-  | { readonly kind: 'disconnected'; readonly reason: string; readonly isOwn?: boolean }
+  | { readonly kind: 'disconnected'; readonly reason: string }
   /** After a suspend or a forward step of the wall clock, leases end `lostMs` earlier. Default: at once. */
   | { readonly kind: 'clock-jumped'; readonly lostMs?: Millis }
   | { readonly kind: 'close' }

@@ -45,25 +45,15 @@ export interface SessionPort {
   readonly isEmbedded?: boolean
   /**
    * Returns the keepalive thread's lease updates since the last call, converted to the clock of `now`.
-   * Present only when the connection has its own thread: see `mayBlockMs` of `connect`.
+   * Present only when the node runs in another thread of this process.
    */
   readNews?(now: Instant): Iterable<StandInNews>
-  /**
-   * The longest time, in ms, for which the node keeps the locks when this port ends without
-   * a `close`. Default 0: the port ends only with the program.
-   */
+  /** Caps the session lease, in ms, and so how long the locks outlive this port. */
   readonly outliveMs?: Millis
-  /**
-   * False if the connection closes only when the program or the node dies. Otherwise, with `outliveMs` 0, the
-   * locks are lost with the connection, because the node may be alive and have freed them. Default true.
-   */
+  /** False for a connection on loopback, without a tunnel or a proxy. */
   readonly mayBreak?: boolean
   /** The address that was dialed, if any. */
   readonly address?: string
-  /** True for a port that performs session failover itself, and so outlasts any one connection. */
-  readonly lasts?: boolean
-  /** For such a port in another thread: further addresses, with their tokens. */
-  setOthers?(tokens: ReadonlyMap<string, string>): void
   /** Sends one call. Never throws. Does nothing after the end. */
   send(call: SessionCall): void
   /**
@@ -78,8 +68,6 @@ export interface SessionPort {
 export interface SessionPortEvents {
   /** The node has sent events, in their order. */
   onEvents(events: readonly SessionEvent[]): void
-  /** A lease update from a port with `lasts`. A port with `readNews` does not call this. */
-  onNews?(update: StandInNews): void
-  /** The port has ended. Called at most once, and never after `close`. `isOwn`: the port has ended the connection itself. */
-  onClose(reason: string, isOwn?: boolean): void
+  /** The port has ended. Called at most once, and never after `close`. */
+  onClose(reason: string): void
 }

@@ -22,6 +22,7 @@ import {
   isGranted,
   isOfParty,
   linksOf,
+  type MirroredLock,
   noteConverted,
   noteGranted,
   parentOf,
@@ -63,6 +64,16 @@ export interface LedgerContext {
   onSettled(open: OpenCall, was: OpenCall['state']): void
 }
 
+/** Hears of each change that a replay would show. */
+export interface LedgerObserver {
+  onLock(number: number, lock: SessionLock): void
+  /** Called before the call is sent. */
+  onSent(open: OpenCall): void
+  /** The call has been queued, or has ended. */
+  onSettled(open: OpenCall): void
+  onSpaces(): void
+}
+
 export const LEFT: LockEnd = { reason: 'lockspace-left' }
 const COMPLETED = { kind: 'completed', asked: null, completion: null } as const
 const NOT_REPEATED: readonly string[] = ['purge', 'revoke', 'order']
@@ -78,6 +89,7 @@ export class Ledger {
   grantedCount = 0
   /** The held child locks of the session's own party, by path and number. Absent before `indexParty`. */
   partyChildren: Map<string, Map<number, SessionLock>> | undefined
+  mirror: LedgerObserver | undefined
   readonly #context: LedgerContext
   /** The sent calls that may have had their effect, and whose second attempt could hit something else. */
   readonly unrepeatable: Set<OpenCall> = new Set()
@@ -133,6 +145,7 @@ export class Ledger {
     open.state = 'sent'
     this.sentTotal += 1
     open.sentAs = this.sentTotal
+    this.mirror?.onSent(open)
     this.#sent.addLast(open)
     this.#count(open, 1)
     if (open.lock ? call.kind === 'unlock' && call.orphan : NOT_REPEATED.includes(call.kind))
@@ -150,6 +163,7 @@ export class Ledger {
       this.#sent.remove(open)
       if (this.unrepeatable.size > 0) this.unrepeatable.delete(open)
     }
+    if (state === 'ended') this.mirror?.onSettled(open)
     this.#context.onSettled(open, was)
   }
 
@@ -184,6 +198,7 @@ export class Ledger {
     const { asked, lock } = open
     this.#settle(open, 'ended')
     if (lock !== undefined && lock.state !== 'gone') this.#apply(lock, asked.call, end, now)
+    if (lock !== undefined && !isFirstCall(asked.call)) this.mirror?.onLock(asked.call.lock, lock)
     if (asked.call.kind === 'unlock' && end.also !== undefined)
       for (const below of end.also) this.#drop(below)
     const reason =
@@ -210,7 +225,10 @@ export class Ledger {
     if (open?.lock === undefined) return
     this.#settle(open, 'queued')
     if (place !== undefined) open.place = { place, since: open.place?.since ?? now }
-    if (open.asked.call.kind === 'convert') applyParams(open.lock, open.asked.call)
+    this.mirror?.onSettled(open)
+    if (open.asked.call.kind !== 'convert') return
+    applyParams(open.lock, open.asked.call)
+    this.mirror?.onLock(open.asked.call.lock, open.lock)
   }
 
   #onBlocking({ lock, mode }: Event<'blocking'>): void {
@@ -230,9 +248,11 @@ export class Ledger {
 
   #onSpace(call: PlainCall, { space, attributes }: Event<'space'>): void {
     if (call.kind === 'leave-space') this.spaces.delete(space)
-    if (call.kind !== 'open-space' || attributes === undefined) return
-    const lifecycle = call.lifecycle === true || this.spaces.get(space)?.lifecycle === true
-    this.spaces.set(space, { attributes, lifecycle })
+    if (call.kind === 'open-space' && attributes !== undefined) {
+      const lifecycle = call.lifecycle === true || this.spaces.get(space)?.lifecycle === true
+      this.spaces.set(space, { attributes, lifecycle })
+    }
+    this.mirror?.onSpaces()
   }
 
   #doubt(call: number): void {
@@ -256,6 +276,15 @@ export class Ledger {
     this.#setLockState(number, lock, 'held')
   }
 
+  /** Adds a lock of the ledger in another thread, after its parent. */
+  restore(number: number, { resource, state, ...fields }: MirroredLock): void {
+    const parent =
+      fields.rare?.parent === undefined ? undefined : this.locks.get(fields.rare.parent)
+    const lock = Object.assign(new SessionLock(resource, undefined, parent), fields)
+    this.locks.set(number, lock)
+    this.#setLockState(number, lock, state)
+  }
+
   /** Removes a lock without notifying the program. */
   letGo(number: number): void {
     const lock = this.locks.get(number)
@@ -272,6 +301,7 @@ export class Ledger {
     invariant(this.heldCount >= 0, 'a lock stops being held only once')
     if (state === 'gone') this.locks.delete(number)
     if (this.partyChildren !== undefined) this.#index(number, lock)
+    this.mirror?.onLock(number, lock)
   }
 
   indexParty(): void {
@@ -302,16 +332,17 @@ export class Ledger {
   }
 
   /**
-   * Removes locks that an operator revokes. Their calls complete at once, so their later events are ignored.
+   * Reports locks that an operator revokes as lost. Their calls complete at once, so their later events are ignored.
+   * The granted ones stay until `letGo`, so that a failover keeps them for the work that still runs.
    */
   revokeLocks(numbers: ReadonlySet<number>, detail: string): void {
-    for (const number of numbers) this.#drop(number, { reason: 'revoked', detail })
+    for (const number of numbers) this.#drop(number, { reason: 'revoked', detail }, 'unlocking')
     for (const open of this.calls.values()) {
       const { asked } = open
       if (isOfLock(asked) && numbers.has(asked.call.lock))
         this.#abandon(open, endedLost(asked, detail))
     }
-    for (const number of numbers) this.letGo(number)
+    for (const number of numbers) if (this.locks.get(number)?.state === 'asked') this.letGo(number)
   }
 
   /** The session has ended. Every lost lock is reported before anything else. */

@@ -13,16 +13,18 @@ type Rare = { -readonly [Field in keyof LedgerEntry]?: LedgerEntry[Field] | unde
 
 const NOTIFY = 8
 const ALONE = 16
+/** The keepalive thread's copy of the ledger has the lock. */
+export const MIRRORED = 32
 
 export class SessionLock {
   readonly resource: ResourceName
   readonly listener: LockListener | undefined
   /**
    * `unlocking`: the lock has been reported as unlocked, because its conversion completed with that outcome.
-   * The unlock itself is still unanswered, so a replay still needs the lock.
+   * The unlock itself is still unanswered, so a replay still needs the lock. So it does a revoked one, until `give-up`.
    */
   state: 'asked' | 'held' | 'unlocking' | 'gone' = 'asked'
-  /** The rank of the mode, `NOTIFY` and `ALONE`. */
+  /** The rank of the mode, `NOTIFY`, `ALONE` and `MIRRORED`. */
   bits = 0
   token: bigint | undefined
   /** In whole ms. */
@@ -38,6 +40,12 @@ export class SessionLock {
     this.links = parent && newLinks(parent)
   }
 }
+
+/** What a replay needs of a granted lock. */
+export type MirroredLock = Pick<
+  SessionLock,
+  'resource' | 'state' | 'bits' | 'token' | 'since' | 'rare'
+>
 
 /** What only a lock in a tree needs, or one that has had to wait. */
 interface LockLinks {

@@ -33,6 +33,8 @@ interface Release {
   readonly inUse: Set<number>
   readonly until: Instant
   readonly send: () => void
+  /** False while the call has to wait for another reason. */
+  readonly isPossible?: () => boolean
 }
 
 /**
@@ -60,14 +62,24 @@ export class DelayedReleases {
 
   sendDue(now: Instant): void {
     if (this.#waiting.length === 0) return
-    const due = this.#waiting.filter(({ inUse, until }) => inUse.size === 0 || now >= until)
+    const due = this.#possible.filter(({ inUse, until }) => inUse.size === 0 || now >= until)
     this.#waiting = this.#waiting.filter((one) => !due.includes(one))
     for (const { send } of due) send()
   }
 
+  get #possible(): readonly Release[] {
+    return this.#waiting.filter(({ isPossible }) => isPossible?.() ?? true)
+  }
+
+  get isWaiting(): boolean {
+    return this.#waiting.length > 0
+  }
+
+  clear(): void {
+    this.#waiting = []
+  }
+
   deadline(): Instant | undefined {
-    return this.#waiting.length === 0
-      ? undefined
-      : earliestOf(...this.#waiting.map(({ until }) => until))
+    return this.isWaiting ? earliestOf(...this.#possible.map(({ until }) => until)) : undefined
   }
 }

@@ -51,7 +51,7 @@ import { DelayedReleases, inUseAmong, withDescendants } from './revocation.ts'
 type Parked = Event<'completion' | 'blocking' | 'lost' | 'space'>
 
 /** The connection of a caller that has only one, and closes it by itself. */
-const ONLY = { connection: 0, outliveMs: 0, mayBreak: true }
+const ONLY = { connection: 0, outliveMs: 0 }
 const NOTHING: readonly RoutedOutput[] = []
 
 /** Creates a session that waits for the event `opened` of its node. */
@@ -121,6 +121,13 @@ export class RoutedSession {
       this.failover.conn.lease.applyUpdate(input.news)
       return
     }
+    // The replay after a take-over repeats the calls of these events.
+    if (!this.failover.enter(now)) this.#parked = []
+    this.#handle(input, now)
+    this.failover.leave(now)
+  }
+
+  #handle(input: RoutedInput, now: Instant): void {
     // Check for expiry first: an input that arrives after the deadline is too late, even if it was sent in
     // time.
     this.#checkDeadlines(now)
@@ -170,7 +177,7 @@ export class RoutedSession {
 
   /** True while lost locks stay at their node, because work may still run under them. */
   get awaitsWork(): boolean {
-    return this.#releases.deadline() !== undefined
+    return this.#releases.isWaiting
   }
 
   nextNumber(): number {
@@ -285,7 +292,7 @@ export class RoutedSession {
   }
 
   #onRevoking(event: Event<'revoking'>, now: Instant): void {
-    const { conn } = this.failover
+    const { failover } = this
     const gone = withDescendants(this.ledger, event.locks)
     const inUse = inUseAmong(this.ledger, gone)
     const locks = [...gone].slice(0, REVOKED_MAX)
@@ -293,7 +300,12 @@ export class RoutedSession {
     this.#releases.add({
       inUse,
       until: now + TIMEOUT_MS_MAX,
-      send: () => conn.send({ kind: 'give-up', call: this.nextNumber(), locks }),
+      // A replay must name each lock that its `confirm` has counted.
+      isPossible: () => failover.isServing,
+      send: () => {
+        for (const lock of gone) this.ledger.letGo(lock)
+        failover.conn.send({ kind: 'give-up', call: this.nextNumber(), locks })
+      },
     })
   }
 
@@ -401,11 +413,12 @@ export class RoutedSession {
     this.ended = end
     this.isCrowded = false
     this.#parked = []
+    this.failover.halt()
+    this.ledger.mirror = undefined
     this.ledger.endAll(end)
     // The nodes free the locks on `close`, so it must follow the reports of their loss.
     const send = (): void => this.failover.end({ close: this.options.first !== ONLY, isLoss })
-    this.failover.halt()
-    if (inUse.size === 0) this.#releases.sendDue(Infinity)
+    this.#releases.clear()
     this.#releases.add({ inUse, until: this.failover.conn.lease.until, send })
     this.#put({ kind: 'ended', end })
   }

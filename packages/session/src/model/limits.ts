@@ -15,6 +15,9 @@ export const REVOKED_MAX = 1_024
 /** No cluster has a longer session timeout. */
 export const TIMEOUT_MS_MAX: Millis = 10_000
 
+/** A program that blocks its event loop for so long is logged, and shown to operators. */
+export const LONG_BLOCK_MS: Millis = 5_000
+
 /** The limits of one session of a client. */
 export interface ClientLimits {
   /** How many calls may wait for their completion. The session refuses one more. Default 1,000,000. */

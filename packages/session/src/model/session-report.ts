@@ -27,7 +27,7 @@ export interface SessionReport {
   readonly program: Program
   /** How long the session has been open. */
   readonly forMs: Millis
-  /** The time since the node last received anything from the session. */
+  /** The time since the node last heard from the program itself. It grows while that blocks its event loop. */
   readonly silentMs: Millis
   /** How many locks the session has. */
   readonly held: number

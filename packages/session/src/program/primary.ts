@@ -88,7 +88,8 @@ export class Primary {
     this.#errors = { count: count + 1, since }
     this.#tryNext(now)
     const isStopping =
-      'end' in failure && ['connection-lost', 'node-stopped'].includes(failure.end.reason)
+      'end' in failure &&
+      ['connection-lost', 'node-stopped', 'node-evicted'].includes(failure.end.reason)
     const mayPass = isStopping && now - since < STOPPING_MS
     if (count + 1 >= this.#addresses() && !mayPass && !this.observer) this.#giveUp(failure, now)
   }

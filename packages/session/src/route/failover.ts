@@ -11,13 +11,12 @@
  * - C2: The session confirms only its newest attach. From then on it relies only on that node's lease, and
  *   ignores earlier nodes. Otherwise, if the new node died, its locks could be freed while the client still
  *   relied on the old node's longer lease.
- * - C3: The client closes no connection whose lease it relies on, and sends `close` only when the session has
- *   ended. Either could make a node free locks that are still in use.
+ * - C3: The client sends `close` only when the session has ended, because a node then frees its locks.
  * - C4: Calls keep their order: those in the ledger first, then those made during the failover.
  */
 
 import type { TaskWait } from '@holdfast/lock-engine/internal'
-import { earliestOf, type Instant } from '@holdfast/primitives'
+import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
 import type { Asked, CompletionEvent, Event } from '../contract/session-types.ts'
 import { toEnd } from '../ledger/completions.ts'
 import { Ledger, type OpenCall } from '../ledger/ledger.ts'
@@ -27,13 +26,13 @@ import type { SessionEnd } from '../model/end-reasons.ts'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import { textOfOffer } from '../model/offer.ts'
 import { Closing } from './closing.ts'
-import { EarlierConnections } from './earlier-connections.ts'
 import { type Goal, NextNode } from './next-node.ts'
 import { AHEAD_MAX, NodeConnection } from './node-connection.ts'
 import { NodeSearch } from './node-search.ts'
 import { replay, settle, weightOf } from './replay.ts'
 import { Saves } from './saves.ts'
 import { SessionTimeout } from './session-timeout.ts'
+import { type SharedMemory, SharedSession } from './shared-session.ts'
 import {
   type ConnectionInput,
   type FailoverOptions,
@@ -44,6 +43,9 @@ import {
 /** A session that only waits for locks gives up on its node after this many pings without a renewal. */
 const PINGS_WITHOUT_RENEWAL_MAX = 3
 const FAILOVER_REASONS: readonly string[] = ['authority-lost', 'node-evicted', 'node-stopped']
+
+/** The route numbers of a session that two threads share. */
+export type RouteNumbers = Pick<SharedSession, 'nextRoute' | 'confirm'>
 
 export class FailoverManager implements CallSink {
   readonly ledger: Ledger
@@ -58,7 +60,11 @@ export class FailoverManager implements CallSink {
   readonly #saves: Saves
   readonly #timeout: SessionTimeout
   readonly next: NextNode
-  readonly #earlier = new EarlierConnections()
+  /** Absent while the session has no keepalive thread. */
+  #shared: SharedSession | undefined
+  #routes: RouteNumbers | undefined
+  /** True from when the program has noticed a take-over, until its `confirm` (C10). */
+  #isTaken = false
   #route = 0
   #phase: 'serving' | 'moving' | 'replaying' | 'over' = 'serving'
   #introduction: SessionCall | undefined
@@ -106,6 +112,44 @@ export class FailoverManager implements CallSink {
     conn.send({ kind: 'ticket', call: OWN_CALL, outliveMs, ticket: textOfOffer(offer) })
   }
 
+  /** Instead of `begin`, for the keepalive thread. */
+  resume(routes: RouteNumbers, introduction: SessionCall | undefined): void {
+    this.#routes = routes
+    this.#introduction = introduction
+  }
+
+  /** Lets a keepalive thread see the session. `open` gets the number of the newest route. */
+  share(open: (route: number) => SharedMemory | undefined, now: Instant): void {
+    const memory = open(this.#route)
+    if (memory === undefined) return
+    this.#shared = new SharedSession(memory, this.ledger)
+    this.#routes = this.#shared
+    this.#shared.begin(this.conn, now)
+  }
+
+  /** Begins an input. Returns false while the keepalive thread has the session. Call `leave` in any case. */
+  enter(now: Instant): boolean {
+    // The first input after a block may come from another session of the program.
+    this.#shared?.catchUp(this.conn, now)
+    if (this.#shared?.enter() !== false || this.#phase === 'over') return true
+    if (this.#isTaken) return false
+    this.#isTaken = true
+    this.#replay = undefined
+    this.conn.isLeaving = true
+    this.#owner.handleEvent({ kind: 'moving' }, now)
+    this.#watch(now)
+    return false
+  }
+
+  leave(now: Instant): void {
+    this.#shared?.leave(this.conn, now)
+  }
+
+  /** The session timeout that pings ask for. */
+  get timeoutMs(): Millis {
+    return this.#timeout.timeoutMs
+  }
+
   deadline(): Instant | undefined {
     const { attached, end, lease } = this.conn
     if (this.#phase === 'over' || attached === undefined) return this.#closing?.deadline()
@@ -130,7 +174,7 @@ export class FailoverManager implements CallSink {
   }
 
   ping(call: number, now: Instant, isJoint = false, tasks?: readonly TaskWait[]): void {
-    this.#timeout.beforePing(this.conn, call, now)
+    this.#timeout.beforePing(this.conn, now)
     this.conn.ping(now, call, isJoint, tasks)
     this.next.onPing(now)
     const isBusy = this.next.isWorthStandby(this.ledger.isEmpty, now)
@@ -139,7 +183,8 @@ export class FailoverManager implements CallSink {
   }
 
   get isServing(): boolean {
-    return this.#phase === 'serving' && this.#replay === undefined && this.conn.end === undefined
+    const hasNode = this.conn.end === undefined && !this.#isTaken
+    return this.#phase === 'serving' && this.#replay === undefined && hasNode
   }
 
   get isOpen(): boolean {
@@ -165,14 +210,19 @@ export class FailoverManager implements CallSink {
 
   send(open: OpenCall, now: Instant): void {
     if ('lock' in open.asked.call) this.#timeout.beforeLockCall(this.conn, now)
+    // The input may be one of another session. After a take-over, the next replay sends the call.
+    const isOwn = this.#shared?.enter() ?? true
     this.ledger.markSent(open)
-    this.conn.send(open.asked.call)
+    if (isOwn) this.conn.send(open.asked.call)
+    this.leave(now)
     this.conn.sent += 1
     if (this.conn.wantsPing) this.#owner.ping(now)
   }
 
   complete(completion: CompletionEvent, now: Instant): void {
+    this.#shared?.enter()
     this.#owner.handleEvent(completion, now)
+    this.leave(now)
   }
 
   /** Sends what has had to wait. Call this after each input that is no call. */
@@ -208,10 +258,10 @@ export class FailoverManager implements CallSink {
   #onEvent(connection: number, event: SessionEvent, now: Instant): void {
     const next = this.next.conn
     if (connection === this.conn.params.connection) {
-      if (this.conn.end === undefined) this.#onOwnEvent(event, now)
-    } else if (connection !== next?.params.connection) {
-      if (event.kind === 'closed') this.#earlier.onClosed(connection) // C2
-    } else if (event.kind === 'closed' && event.reason === 'revoked') this.#onClosed(event, now)
+      if (this.conn.end === undefined && !this.#isTaken) this.#onOwnEvent(event, now) // C2
+    } else if (connection !== next?.params.connection)
+      return // C2
+    else if (event.kind === 'closed' && event.reason === 'revoked') this.#onClosed(event, now)
     else if (this.next.onEvent(next, event, now)) this.#confirm(next, now)
   }
 
@@ -244,7 +294,7 @@ export class FailoverManager implements CallSink {
   }
 
   #onPong(pong: Event<'pong'>, now: Instant): void {
-    const at = this.conn.onPong(pong, now, this.#options.hasFixedWindow)
+    const at = this.conn.onPong(pong, now)
     if (at === undefined) return
     this.#owner.onNews?.({ kind: 'answered', at, authorityMs: pong.authorityMs })
     this.#timeout.onPong(pong, this.conn, now)
@@ -276,21 +326,15 @@ export class FailoverManager implements CallSink {
   }
 
   #onDisconnected(
-    { connection, reason, isOwn }: Extract<ConnectionInput, { kind: 'disconnected' }>,
+    { connection, reason }: Extract<ConnectionInput, { kind: 'disconnected' }>,
     now: Instant,
   ): void {
-    const conns = [this.conn, this.next.conn, ...this.#earlier.all()]
-    const conn = conns.find((one) => one?.params.connection === connection)
+    const conn = [this.conn, this.next.conn].find((one) => one?.params.connection === connection)
     if (conn === undefined || conn.end !== undefined) return
     conn.end = reason
-    const isOld = this.#earlier.onDisconnected(conn, now)
-    // With `outliveMs` 0 a live node may have freed the locks. So they survive only if the disconnect proves
-    // that the node has died.
-    const mayBeFreed = conn.params.outliveMs === 0 && (isOwn || conn.params.mayBreak) && !isOld
     if (conn === this.next.conn) this.next.drop(now)
-    else if (!this.canMove || (mayBeFreed && !this.ledger.isEmpty)) this.#giveUp(reason, now)
-    else if (conn === this.conn)
-      this.#onConnectionEnded({ reason: 'connection-lost', detail: reason }, now)
+    else if (!this.canMove) this.#giveUp(reason, now)
+    else this.#onConnectionEnded({ reason: 'connection-lost', detail: reason }, now)
   }
 
   #onConnectionEnded(end: SessionEnd, now: Instant): void {
@@ -348,7 +392,7 @@ export class FailoverManager implements CallSink {
   }
 
   #sendAttach(conn: NodeConnection, locks: number): void {
-    this.#route += 1
+    this.#route = this.#routes?.nextRoute() ?? this.#route + 1
     if (this.#introduction !== undefined) conn.send(this.#introduction)
     const secret = this.#options.offer?.secret ?? ''
     const { outliveMs } = conn.params
@@ -364,16 +408,24 @@ export class FailoverManager implements CallSink {
       return
     }
     if (this.next.defers(this.ledger.locks.size, now)) return
+    // C2: the other thread may have attached since.
+    if (this.#routes?.confirm(this.#route) === false) {
+      this.next.drop(now)
+      return
+    }
+    // A move of the thread may have removed the entry for the last extension (T5).
+    const inherits = !this.#isTaken
+    this.#isTaken = false
     this.#owner.onNews?.({ kind: 'moved', ...lastGrant }) // C2
     this.next.take(now)
     this.conn = next
     this.#phase = 'moving'
     this.#replay = undefined
     this.#lastEvent = undefined
-    this.#earlier.add(last, now)
+    last.hangUp({ close: false })
     this.#saves.onMoved(now)
     for (const event of settle(this.ledger)) this.#owner.handleEvent(event, now)
-    this.#timeout.onMoved(next, last, now)
+    this.#timeout.onMoved(next, last, inherits, now)
     this.#sentBefore = this.ledger.sentTotal
     const { isEmpty, grantedCount } = this.ledger
     next.send({ kind: 'confirm', call: OWN_CALL, ...(!isEmpty && { entries: grantedCount }) })
@@ -400,7 +452,7 @@ export class FailoverManager implements CallSink {
 
   /** Call this when the session ends. A persistent lock whose unlock was not sent would stay as an orphan. */
   sendLastCalls(): void {
-    if (this.#phase !== 'serving') return
+    if (this.#phase !== 'serving' || this.#shared?.isTaken) return
     for (const { asked, state } of this.ledger.calls.values())
       if (state === 'unsent' && asked.call.kind !== 'save') this.conn.send(asked.call)
   }
@@ -408,6 +460,7 @@ export class FailoverManager implements CallSink {
   /** Takes no further event, and begins no failover. The connections stay open until `end`. */
   halt(): void {
     this.#phase = 'over'
+    this.#shared?.halt()
   }
 
   /** `close`: the program has been notified of the end, so the nodes may free its locks (C3). */
@@ -416,6 +469,5 @@ export class FailoverManager implements CallSink {
     const attach = (other: NodeConnection): void => this.#sendAttach(other, 0)
     this.#closing = new Closing({ put: this.#owner.put, attach })
     this.#closing.begin(this, how, this.#watchedAt)
-    for (const conn of this.#earlier.all()) conn.hangUp(how)
   }
 }

@@ -33,6 +33,8 @@ export class NodeConnection {
   canGrant = false
   /** The session timeout that pings ask for, if any. */
   timeoutMs: Millis | undefined
+  /** For a side connection: the route whose lease its pings renew (C9). */
+  renews: { readonly session: string; readonly secret: string } | undefined
   /** Why the connection has ended. */
   end: string | undefined
   /** How many calls may be unread. It narrows while the node is slow. */
@@ -73,7 +75,7 @@ export class NodeConnection {
     const sent = Math.floor(now)
     this.#pinged = this.sent
     this.lease.asked({ call, at: sent, after: this.sent, unread: this.unread })
-    const { timeoutMs } = this
+    const { timeoutMs, renews } = this
     this.send({
       kind: 'ping',
       call,
@@ -81,16 +83,17 @@ export class NodeConnection {
       ...(isJoint && { isJoint }),
       ...(tasks && { tasks }),
       ...(timeoutMs && { timeoutMs }),
+      ...(renews && { renews }),
     })
   }
 
   /** Returns when the ping was sent, or `undefined` for a pong that answers none. */
-  onPong(pong: Event<'pong'>, now: Instant, hasFixedWindow = false): Instant | undefined {
+  onPong(pong: Event<'pong'>, now: Instant): Instant | undefined {
     const ping = this.lease.answered(pong, now)
     if (ping === undefined) return undefined
     this.#read = Math.max(this.#read, ping.after)
     this.canGrant = pong.authorityMs > 0
-    if (!hasFixedWindow) this.#resize(ping.unread, now - ping.at)
+    this.#resize(ping.unread, now - ping.at)
     return ping.at
   }
 

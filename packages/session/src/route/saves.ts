@@ -25,8 +25,7 @@ export class Saves {
   }
 
   ask(call: number, conn: NodeConnection, next: NextNode, now: Instant): void {
-    const { outliveMs, mayBreak } = conn.params
-    if (conn.attached === undefined || (outliveMs === 0 && mayBreak)) {
+    if (conn.attached === undefined) {
       this.#refuse(call, 'the session ends with its connection', now)
       return
     }

@@ -121,6 +121,19 @@ export class SessionLease {
     this.#pingSentAt = now
   }
 
+  /** Continues a lease that another thread has been granted. */
+  adopt({
+    baseUntil,
+    extension,
+    lastGrant,
+  }: Pick<SessionLease, 'baseUntil' | 'extension' | 'lastGrant'>): void {
+    this.baseUntil = baseUntil
+    this.#grownTo = baseUntil
+    this.extension = extension
+    this.offer = extension
+    this.lastGrant = lastGrant
+  }
+
   get until(): Instant {
     return Math.max(this.baseUntil, this.extension.until)
   }
@@ -227,7 +240,7 @@ export class SessionLease {
     this.pingsWithoutRenewal = 0
   }
 
-  /** Applies a lease update from a port that fails over by itself. */
+  /** Applies a lease update from another thread. */
   applyUpdate(update: StandInNews): void {
     if (update.kind === 'moved') this.withdraw()
     if (update.kind === 'ended') this.end ??= update.end

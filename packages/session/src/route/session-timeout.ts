@@ -8,7 +8,7 @@ import type { Ledger } from '../ledger/ledger.ts'
 import { TIMEOUT_MS_MAX } from '../model/limits.ts'
 import type { SessionEvent } from '../model/messages.ts'
 import type { NodeConnection } from './node-connection.ts'
-import { type FailoverOptions, type FailoverOwner, STAND_IN_CALL } from './types.ts'
+import type { FailoverOptions, FailoverOwner } from './types.ts'
 
 /** A session asks for so long after its last lock call. Later, its next one costs a ping. */
 const IDLE_MS: Millis = 2_000
@@ -17,7 +17,7 @@ const REGISTER_MS: Millis = 250
 const NOTHING: readonly SessionEvent[] = []
 
 export class SessionTimeout {
-  readonly #timeoutMs: Millis
+  readonly timeoutMs: Millis
   /** A branch gets requests only once its lease is about as long as that of the primary session (C6). */
   readonly #isBranch: boolean
   readonly #ledger: Ledger
@@ -28,7 +28,7 @@ export class SessionTimeout {
   #delayed: SessionEvent[] = []
 
   constructor({ limits, keepsSpare }: FailoverOptions, ledger: Ledger, owner: FailoverOwner) {
-    this.#timeoutMs = Math.min(limits.sessionTimeoutMs ?? Infinity, TIMEOUT_MS_MAX)
+    this.timeoutMs = Math.min(limits.sessionTimeoutMs ?? Infinity, TIMEOUT_MS_MAX)
     this.#isBranch = keepsSpare === true
     this.#ledger = ledger
     this.#owner = owner
@@ -40,9 +40,8 @@ export class SessionTimeout {
     if (conn.timeoutMs === undefined && this.#mayAsk(conn)) this.#owner.ping(now)
   }
 
-  /** A keepalive thread does not ask, so a hung program keeps its locks no longer than `mayBlockMs` says. */
-  beforePing(conn: NodeConnection, call: number, now: Instant): void {
-    conn.timeoutMs = this.#mayAsk(conn) && call !== STAND_IN_CALL ? this.#wantedMs(now) : undefined
+  beforePing(conn: NodeConnection, now: Instant): void {
+    conn.timeoutMs = this.#mayAsk(conn) ? this.#wantedMs(now) : undefined
   }
 
   /** While an offer lasts, the next node must continue it. */
@@ -51,12 +50,12 @@ export class SessionTimeout {
   }
 
   #mayAsk({ attached }: NodeConnection): boolean {
-    return this.#timeoutMs > 0 && attached !== undefined
+    return this.timeoutMs > 0 && attached !== undefined
   }
 
   #wantedMs(now: Instant): Millis | undefined {
     const isInUse = this.#isBranch || !this.#ledger.isEmpty || now < this.#calledAt + IDLE_MS
-    return isInUse ? this.#timeoutMs : undefined
+    return isInUse ? this.timeoutMs : undefined
   }
 
   onPong({ offeredMs, extendedMs }: Event<'pong'>, conn: NodeConnection, now: Instant): void {
@@ -72,11 +71,11 @@ export class SessionTimeout {
   }
 
   /** The replay repeats the calls whose answers were delayed. */
-  onMoved(next: NodeConnection, last: NodeConnection, now: Instant): void {
+  onMoved(next: NodeConnection, last: NodeConnection, inherits: boolean, now: Instant): void {
     this.#delaysUntil = undefined
     this.#delayed = []
     // A session without locks may get some before its `move` has reached every member.
-    if (!this.#ledger.isEmpty) next.lease.inherit(last.lease) // T5
+    if (inherits && !this.#ledger.isEmpty) next.lease.inherit(last.lease) // T5
     this.#report(next)
     // A call has come since the attach. The replay repeats it, and its grant needs the registration, too.
     if (last.timeoutMs !== undefined && next.timeoutMs === undefined) this.#owner.ping(now)
@@ -93,10 +92,12 @@ export class SessionTimeout {
    */
   delays(event: SessionEvent, now: Instant): boolean {
     if (this.#delayed.length === 0) {
-      const isGrant = event.kind === 'completion' && event.outcome === 'granted'
-      if (!isGrant || now >= (this.#delaysUntil ?? now)) return false
+      if (!isGrant(event) || now >= (this.#delaysUntil ?? now)) return false
     } else if (event.kind === 'pong' || event.kind === 'registered') return false
     if (event.kind === 'closed') this.#delaysUntil = now
+    // Such a grant would come with its loss. Its call ends with the session instead.
+    if (event.kind === 'closed' && event.reason === 'revoked')
+      this.#delayed = this.#delayed.filter((one) => !isGrant(one))
     this.#delayed.push(event)
     return true
   }
@@ -111,4 +112,8 @@ export class SessionTimeout {
   deadline(): Instant | undefined {
     return this.#delayed.length > 0 ? this.#delaysUntil : undefined
   }
+}
+
+function isGrant(event: SessionEvent): boolean {
+  return event.kind === 'completion' && event.outcome === 'granted'
 }

@@ -1,5 +1,5 @@
-/** The inputs and outputs of a session's connections, and of the failover proxy (`LastingSession`). */
-import type { Instant, Machine, Millis } from '@holdfast/primitives'
+/** The inputs and outputs of a session's connections. */
+import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type { StandInNews } from '../contract/session-types.ts'
 import type { Scheduler } from '../ledger/scheduler.ts'
@@ -8,45 +8,29 @@ import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import type { Offer } from '../model/offer.ts'
 import type { NodeSearch } from './node-search.ts'
 
-/** A connection to a node. The caller numbers its connections. The other fields are those of its `SessionPort`. */
+/** A connection to a node. The caller numbers its connections. `outliveMs` is that of its `SessionPort`. */
 export interface Connection {
   readonly connection: number
   readonly outliveMs: Millis
-  readonly mayBreak: boolean
 }
 
-export interface LastingOptions {
-  /** 16 to 48 random letters and digits. Whoever knows them can take the session. */
-  readonly secret: string
-  readonly limits: ClientLimits
-  readonly first: Connection
-  /** With false the session ends with its first connection. Default true. */
-  readonly lasts?: boolean
-}
-
-/** An input to the failover proxy, from the session state machine or a connection. */
-export type LastingInput =
+/** A session's inputs from its connections and its clock. */
+export type ConnectionInput =
   | { readonly kind: 'tick' }
-  /** From the session machine. */
-  | { readonly kind: 'call'; readonly call: SessionCall }
   | { readonly kind: 'event'; readonly connection: number; readonly event: SessionEvent }
-  /** `isOwn`: the client closed the connection, so the node may still be alive. */
   | {
       readonly kind: 'disconnected'
       readonly connection: number
       readonly reason: string
-      readonly isOwn: boolean
     }
   | ({ readonly kind: 'dialed' } & Connection)
   /** No node has answered. With `goesOn` the caller tries again by itself. */
   | { readonly kind: 'not-dialed'; readonly goesOn: boolean }
   /** After a suspend or a forward step of the wall clock, leases end `lostMs` earlier. Default: at once. */
   | { readonly kind: 'clock-jumped'; readonly lostMs?: Millis }
-  /** The session machine has ended. */
-  | { readonly kind: 'close' }
 
-/** An action that the caller has to perform for the failover proxy. */
-export type LastingOutput =
+/** A session's commands to its connections. */
+export type ConnectionOutput =
   | { readonly kind: 'send'; readonly connection: number; readonly call: SessionCall }
   /** Close this connection, after the calls that were sent. */
   | { readonly kind: 'hang-up'; readonly connection: number }
@@ -55,40 +39,18 @@ export type LastingOutput =
    * session's current node takes its turn like any other.
    */
   | { readonly kind: 'dial'; readonly includesCurrent?: true }
-  /** For the session machine. */
-  | { readonly kind: 'event'; readonly event: SessionEvent }
-  /**
-   * A lease update for the session state machine, to be delivered before any later event. These are its only
-   * source of leases.
-   */
-  | { readonly kind: 'news'; readonly news: StandInNews }
-  /** The session state machine must be given `disconnected`. No output follows. */
-  | { readonly kind: 'ended'; readonly reason: string }
 
-/**
- * A proxy that fails one session over from connection to connection. To the session state machine it is a
- * port that never breaks.
- */
-export type LastingSession = Machine<LastingInput, LastingOutput>
-
-/** A session's inputs from its connections and its clock. */
-export type ConnectionInput = Exclude<LastingInput, { readonly kind: 'call' | 'close' }>
-/** A session's commands to its connections. */
-export type ConnectionOutput = Extract<
-  LastingOutput,
-  { readonly kind: 'send' | 'hang-up' | 'dial' }
->
 export type Put = (output: ConnectionOutput) => void
 
-export interface FailoverOptions extends Pick<LastingOptions, 'limits' | 'first'> {
-  /** Absent when the port makes the offer, and performs the failover itself. */
+export interface FailoverOptions {
+  readonly limits: ClientLimits
+  readonly first: Connection
+  /** Absent for a session that never fails over. */
   readonly offer?: Offer | undefined
   /** True while the locks of other sessions would end with this one. It then looks for a node even without locks. */
   readonly isRelied?: (() => boolean) | undefined
   /** True for a session that wants a spare connection before its first lock. */
   readonly keepsSpare?: boolean
-  /** True for a proxy. With a narrower window than its program's, it would queue calls without backpressure. */
-  readonly hasFixedWindow?: boolean
   /** The sessions of a program share these two. */
   readonly scheduler?: Scheduler
   readonly search?: NodeSearch

@@ -17,6 +17,8 @@ export interface LoggedFault {
   readonly node?: NodeName | undefined
   /** Absent for a fault of the cluster, which hits all programs. */
   readonly program?: string | undefined
+  /** True if only the program's event loop stalls. By itself that may fail calls, but costs no lock. */
+  readonly isBlock?: boolean
 }
 
 interface Entry extends LoggedFault {
@@ -85,6 +87,11 @@ export class FaultLog {
       const toleratedMs = Math.max(timeoutMs - MARGIN[scope] * promiseMs, LEAST[scope] * promiseMs)
       return until - from > toleratedMs + ROUNDING_MS
     })
+  }
+
+  /** True if the program has only blocked its event loop, and nothing else has failed. */
+  hadOnlyBlocks(program: string): boolean {
+    return this.#recent(program).every(({ faults }) => faults.every(({ isBlock }) => isBlock))
   }
 
   /** True when something had failed at some time in this span, and the cluster had not recovered from it. */

@@ -49,6 +49,8 @@ export async function playSeeds(options: PoolOptions): Promise<void> {
         '--conditions=@holdfast/source',
         '--disable-warning=ExperimentalWarning',
         '--disable-warning=HoldfastFallbackWarning',
+        '--disable-warning=HoldfastBlockWarning',
+        '--disable-warning=HoldfastCloseWarning',
         '--disable-warning=HoldfastConnectWarning',
         '--disable-warning=HoldfastOneNodeWarning',
         '--disable-warning=HoldfastHoldLimitWarning',

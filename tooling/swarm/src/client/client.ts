@@ -248,7 +248,7 @@ class VirtualClient implements Client {
 
   loop(lengthMs: Millis, pings: LoopPings = 'own'): void {
     const session = this.#session
-    if (this.#setup.hasThread || !this.trusted || !this.#process.runs) return
+    if (!this.trusted || !this.#process.runs) return
     this.#process.block(lengthMs)
     this.#reportPossibleOrphans()
     session?.loop(pings, () => this.#session === session && this.#table.reliesAgain())

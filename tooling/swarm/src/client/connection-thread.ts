@@ -1,134 +1,148 @@
 /**
- * A virtual client's connection thread. It runs the production state machines for session failover and
- * keepalive, even while the program blocks its event loop. It mirrors the client library's connection thread
- * and its driver.
+ * A virtual client's keepalive thread. It runs the production state machine while the program blocks. The memory that
+ * the two share is plain objects here; worlds with programs run that of the client library.
  */
-import type { Instant } from '@holdfast/primitives'
-import type { SessionCall, SessionEvent, SessionInput } from '@holdfast/session'
+import type { SessionCall } from '@holdfast/session'
 import {
-  createLastingSession,
-  isForStandIn,
-  type LastingInput,
-  type LastingSession,
-  StandIn,
+  type KeepaliveInput,
+  type KeepaliveOutput,
+  KeepaliveSession,
+  type MirroredLock,
+  MirrorReader,
+  type MirrorRecord,
+  type RouteState,
+  type SharedMemory,
   type StandInNews,
 } from '@holdfast/session/internal'
 import type { ClientSetup } from './contract.ts'
 import { type ClientProcess, createAlarm } from './process.ts'
-import type { SessionTransport } from './session-transport.ts'
+import type { Reader, SessionTransport } from './session-transport.ts'
 
 export interface ConnectionThreadSetup extends ClientSetup {
   readonly process: ClientProcess
   readonly transport: SessionTransport
-  /** Passes an input to the session state machine as soon as the program runs. */
-  readonly sendToProgram: (input: SessionInput) => void
-  /** As in `ConnectionEvents`. */
-  readonly onExpired: () => void
+  readonly introduction: SessionCall
 }
 
-/** How long a program may block, in multiples of the maximum ping interval. */
-const MAY_BLOCK_FOR = 5
-
-export class ConnectionThread {
+export class ConnectionThread implements SharedMemory {
   readonly #setup: ConnectionThreadSetup
-  readonly #keepalive: StandIn
-  readonly #machine: LastingSession
   readonly #updates: StandInNews[] = []
-  readonly #setAlarm: (deadline: Instant | undefined) => void
-  #lostMs: number
-  #isAwake = false
+  #log: ((reader: MirrorReader) => void)[] = []
+  #published: { readonly state: RouteState; readonly lostMs: number } | undefined
+  #route = 1
+  #isTaken = false
+  #isHalted = false
+  #isWatching = false
+  #running: ((input: KeepaliveInput) => void) | undefined
 
   constructor(setup: ConnectionThreadSetup) {
-    const { limits, process, outliveMs, transport } = setup
-    const { pingMsMax } = limits
-    const { secret, first } = transport
     this.#setup = setup
-    this.#lostMs = process.lostMs
-    this.#keepalive = new StandIn(
-      { pingMsMax, mayBlockMs: MAY_BLOCK_FOR * pingMsMax },
-      process.now(),
-    )
-    this.#setAlarm = createAlarm(setup, () => transport.hear({ kind: 'tick' }))
-    this.#machine = createLastingSession({ secret, limits, first, lasts: outliveMs !== undefined })
   }
 
-  /** Takes a call of the program. */
-  send(call: SessionCall): void {
-    if (call.kind === 'ping') this.#keepalive.heardProgram(call.call, this.#setup.process.now())
-    this.put({ kind: 'call', call })
+  // --- the program's side --------------------------------------------------------------------------
+
+  readonly claim = (): boolean => !this.#isTaken
+  readonly release = (): void => undefined
+  readonly nextRoute = (): number => ++this.#route
+
+  confirm(route: number): boolean {
+    if (route !== this.#route) return false
+    this.#isTaken = false
+    this.#running?.({ kind: 'stop' })
+    this.#updates.length = 0
+    return true
   }
 
-  deadline(): Instant | undefined {
-    return this.#machine.deadline()
+  publish(state: RouteState): void {
+    this.#published = { state, lostMs: this.#setup.process.lostMs }
   }
 
-  readUpdates(): readonly StandInNews[] {
+  halt(): void {
+    this.#isHalted = true
+    this.#running?.({ kind: 'stop' })
+  }
+
+  addLock(number: number, lock: MirroredLock | undefined): void {
+    const { resource, state, bits, token, since, rare } = lock ?? {}
+    const copy = lock && structuredClone({ resource, state, bits, token, since, rare })
+    if (!this.#isTaken) this.#log.push((reader) => reader.addLock(number, copy as MirroredLock))
+  }
+
+  add(record: MirrorRecord): void {
+    const copy = structuredClone(record)
+    if (!this.#isTaken) this.#log.push((reader) => reader.add(copy))
+  }
+
+  clear(): void {
+    this.#log = []
+  }
+
+  readNews(): readonly StandInNews[] {
     return this.#updates.splice(0)
   }
 
-  put(input: LastingInput): void {
-    const { process, transport } = this.#setup
-    const lostMs = process.lostMs - this.#lostMs
-    if (lostMs > 0) this.#machine.handle({ kind: 'clock-jumped', lostMs }, process.now())
-    this.#lostMs = process.lostMs
-    this.#machine.handle(input, process.now())
-    const outputs = this.#machine.drain()
-    // The program may make calls as soon as it receives an event, and these must not overtake earlier
-    // outputs.
-    for (const output of outputs) {
-      if (output.kind === 'news') this.#onUpdate(output.news)
-      else if (output.kind !== 'event' && output.kind !== 'ended') transport.carryOut(output)
+  // --- the thread's side ---------------------------------------------------------------------------
+
+  /** Call this when the program begins to block. */
+  watch(): void {
+    if (this.#isWatching) return
+    this.#isWatching = true
+    this.#lookLater()
+  }
+
+  #lookLater(): void {
+    const { process, at, now, limits, transport } = this.#setup
+    const look = (): void => {
+      if (this.#isHalted || transport.isFrozen) return
+      if (!process.isBlocked && !this.#isTaken) this.#running?.({ kind: 'stop' })
+      else if (!this.#running && !this.#isTaken && this.#log.length > 0) this.#start()
+      this.#isWatching = process.isBlocked
+      if (this.#isWatching) this.#lookLater()
     }
-    this.#setAlarm(this.#machine.deadline())
-    for (const output of outputs) {
-      if (output.kind === 'event') this.#deliver(output.event)
-      if (output.kind === 'ended') this.#onEnded(output.reason)
+    at(now() + limits.pingMsMax, () => process.whenThreadRuns(look))
+  }
+
+  #execute(output: KeepaliveOutput, reader: Reader): void {
+    if (output.kind === 'news') this.#updates.push(output.news)
+    else if (output.kind === 'ended') this.#running = undefined
+    else if (output.kind !== 'status') this.#setup.transport.carryOut(output, reader)
+  }
+
+  #start(): void {
+    const { process, transport, limits, introduction, tell } = this.#setup
+    if (this.#published === undefined) return
+    const { state } = this.#published
+    let lostMs = process.lostMs
+    const put = (input: KeepaliveInput): void => {
+      if (this.#running !== put) return
+      if (process.lostMs > lostMs)
+        machine.handle({ kind: 'clock-jumped', lostMs: process.lostMs - lostMs }, process.now())
+      lostMs = process.lostMs
+      if (input.kind === 'event' && input.event.kind === 'resumed') tell.onBlockedMove()
+      machine.handle(input, process.now())
+      for (const output of machine.drain()) this.#execute(output, reader)
+      setAlarm(machine.deadline())
     }
-  }
-
-  /**
-   * A request whose grant the program has not seen may become an orphan long before the program runs again.
-   */
-  #onEnded(reason: string): void {
-    if (this.#setup.process.isBlocked) this.#setup.onExpired()
-    this.#deliverLater({ kind: 'disconnected', reason })
-  }
-
-  #onUpdate(news: StandInNews): void {
-    this.#keepalive.heardNews(news)
-    this.#updates.push(news)
-  }
-
-  #deliver(event: SessionEvent): void {
-    const { transport, process, tell } = this.#setup
-    if (event.kind === 'moved') transport.isMoving = false
-    if (event.kind === 'moved' && process.isBlocked) tell.onBlockedMove()
-    this.#keepalive.answer(event)
-    if (!isForStandIn(event)) this.#deliverLater({ kind: 'event', event })
-  }
-
-  #deliverLater(input: SessionInput): void {
-    const { at, now, process, sendToProgram } = this.#setup
-    at(now(), () => process.whenRunning(() => sendToProgram(input)))
-  }
-
-  /** Sends keepalive pings for as long as the program blocks. At other times none are needed. */
-  startKeepalive(): void {
-    if (this.#isAwake) return
-    this.#isAwake = true
-    this.#ping()
-  }
-
-  #ping(): void {
-    const { process, now, at, transport } = this.#setup
-    this.#isAwake = process.isBlocked && !transport.isFrozen
-    if (!this.#isAwake) return
-    const asked = process.now()
-    const call = this.#keepalive.ping(asked)
-    if (call !== undefined) {
-      this.#updates.push({ kind: 'asked', at: asked })
-      this.put({ kind: 'call', call })
-    }
-    at(now() + this.#keepalive.pauseMs, () => this.#ping())
+    const reader: Reader = { put, whenRunning: (action) => process.whenThreadRuns(action) }
+    const setAlarm = createAlarm(this.#setup, () => reader.whenRunning(() => put({ kind: 'tick' })))
+    const machine = new KeepaliveSession(
+      {
+        ...{ state, introduction, secret: transport.secret },
+        limits: this.#setup.limitsBlocks ? { ...limits, sessionTimeoutMs: 0 } : limits,
+        lostMs: lostMs - this.#published.lostMs,
+        first: transport.openSide(state.opened.node, reader),
+        routes: { nextRoute: this.nextRoute, confirm: (route) => route === this.#route },
+        takeOver: (ledger) => {
+          const mirror = new MirrorReader()
+          for (const entry of this.#log) entry(mirror)
+          mirror.restore(ledger, 0)
+          this.#isTaken = true
+          return true
+        },
+      },
+      process.now(),
+    )
+    this.#running = put
+    put({ kind: 'tick' })
   }
 }

@@ -74,8 +74,10 @@ export interface ClientSetup {
    * `undefined`, whose sessions cannot fail over.
    */
   readonly outliveMs?: Millis | undefined
-  /** True when a separate thread owns the connections, so that the program may block. */
+  /** True when the session has a keepalive thread, so that the program may block. */
   readonly hasThread: boolean
+  /** True if that thread asks for no extension of the lease, as with `mayBlockMs`. */
+  readonly limitsBlocks?: boolean
   /** False for a client that never asks a single node to back its locks up. */
   readonly backsUp?: boolean
   /** The mean lifetime of a connection that is broken at random, ms. Default 4,000. */
@@ -102,8 +104,8 @@ export interface ClientSetup {
   readonly behaviour: ClientBehaviour
 }
 
-/** The connections that carry a loop's pings. Over TLS, those on the route's own leave only after the loop. */
-export type LoopPings = 'own' | 'side' | 'both'
+/** With `side` only the keepalive thread's pings leave during a loop, as over TLS. */
+export type LoopPings = 'own' | 'side'
 
 /** What a client does with its session. The client calls these functions when it may act. */
 export interface ClientBehaviour {
@@ -188,7 +190,7 @@ export interface Client {
   crash(notifyAfterMs: number | undefined): void
   /** The program's main thread stalls for this long, while its connection thread, if any, keeps running. */
   block(lengthMs: Millis): void
-  /** The program makes calls in a loop for this long: it pings, but reads nothing. Not with a connection thread. */
+  /** The program makes calls in a loop for this long: it pings, but reads nothing. */
   loop(lengthMs: Millis, pings?: LoopPings): void
   /** The whole process stalls for this long, while its clock keeps running. */
   hang(lengthMs: Millis): void

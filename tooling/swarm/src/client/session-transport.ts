@@ -3,8 +3,6 @@ import type { SessionCall } from '@holdfast/session'
 import type {
   ConnectionInput,
   ConnectionOutput,
-  SideConnection,
-  SideTarget,
   Connection as Terms,
 } from '@holdfast/session/internal'
 import { drawExponential } from '@holdfast/simulator'
@@ -13,18 +11,21 @@ import { MoveChecker } from '../checkers/moves.ts'
 import type { Connection } from './connection.ts'
 import type { ClientSetup } from './contract.ts'
 import type { ClientProcess } from './process.ts'
-import { openSide } from './side-connection.ts'
 
 const LOCAL_NAME = ownProcessName() ?? ''
 
-export interface SessionTransportSetup extends ClientSetup {
+/** The thread that has opened a connection. */
+export interface Reader {
+  /** Runs the action as soon as that thread runs. */
+  readonly whenRunning: (action: () => void) => void
+  /** Passes an input to its state machine. */
+  readonly put: (input: ConnectionInput) => void
+}
+
+export interface SessionTransportSetup extends ClientSetup, Reader {
   readonly process: ClientProcess
   /** The number of the session among those of its client. */
   readonly life: number
-  /** Runs the action as soon as the connection thread runs. */
-  readonly whenRunning: (action: () => void) => void
-  /** Passes an input to the state machine. */
-  readonly put: (input: ConnectionInput) => void
   /** As in `ConnectionEvents`. */
   readonly onExpired: () => void
   readonly onStopped: () => void
@@ -54,9 +55,11 @@ export class SessionTransport {
   readonly first: Terms
   readonly #setup: SessionTransportSetup
   readonly #connections = new Map<number, Connection>()
+  readonly #readers = new Map<number, Reader>()
+  /** The side connections, each with the route that it renews. It is not open before `opened`. */
+  readonly #sides = new Map<number, { readonly route: number; isOpen: boolean }>()
   #lastConnection = 0
   #route = 0
-  #side: SideConnection | undefined
 
   constructor(setup: SessionTransportSetup) {
     const { name, life } = setup
@@ -64,7 +67,7 @@ export class SessionTransport {
     this.secret = `${name.replace(/\W/g, '')}of${life}`.padEnd(16, '_')
     this.moves = new MoveChecker(name)
     this.first = this.#parameters(1)
-    this.#takeRoute(this.#connect())
+    this.#takeRoute(this.#connect(setup))
   }
 
   isRoute(connection: number): boolean {
@@ -78,22 +81,26 @@ export class SessionTransport {
   }
 
   #parameters(connection: number): Terms {
-    return { connection, outliveMs: this.#setup.outliveMs || 10_000, mayBreak: true }
+    return { connection, outliveMs: this.#setup.outliveMs || 10_000 }
   }
 
-  #connect(): number {
+  #connect(reader: Reader, node?: string): number {
     const { name, life, connect, outliveMs, connectionMs, onExpired, process } = this.#setup
     const { pid } = process
     this.#lastConnection += 1
     const number = this.#lastConnection
-    const connection = connect(`${name}.${life}`, {
-      onEvent: (event) => this.hear({ kind: 'event', connection: number, event: event }),
-      onExpired: () => this.connection === connection && onExpired(),
-      onStopped: () => this.connection === connection && this.#setup.onStopped(),
-      onCut: () =>
-        this.hear({ kind: 'disconnected', connection: number, reason: 'cut', isOwn: false }),
-      process: outliveMs ? undefined : { name: LOCAL_NAME, isDead: () => process.pid !== pid },
-    })
+    this.#readers.set(number, reader)
+    const connection = connect(
+      `${name}.${node ? 'side' : life}`,
+      {
+        onEvent: (event) => this.hear({ kind: 'event', connection: number, event: event }),
+        onExpired: () => this.connection === connection && onExpired(),
+        onStopped: () => this.connection === connection && this.#setup.onStopped(),
+        onCut: () => this.hear({ kind: 'disconnected', connection: number, reason: 'cut' }),
+        process: outliveMs ? undefined : { name: LOCAL_NAME, isDead: () => process.pid !== pid },
+      },
+      node,
+    )
     if (connection !== undefined) this.#connections.set(number, connection)
     // Local connections are reset only in worlds that ask for broken connections.
     if (outliveMs || (outliveMs === 0 && connectionMs !== undefined)) this.#cutLater(number)
@@ -101,13 +108,13 @@ export class SessionTransport {
   }
 
   /** Opens a side connection for the current route. */
-  openSide(target: SideTarget): SideConnection {
-    const route = this.#route
-    this.#side = openSide(this.#setup, target, (pong) => {
-      this.moves.onEvent(route, pong, this.#setup.process.now())
-      return !this.isFrozen
-    })
-    return this.#side
+  openSide(node: string, reader: Reader): Terms {
+    const { at, now } = this.#setup
+    const connection = this.#connect(reader, node)
+    this.#sides.set(connection, { route: this.#route, isOpen: false })
+    if (!this.#connections.has(connection))
+      at(now(), () => this.hear({ kind: 'disconnected', connection, reason: 'cut' }))
+    return this.#parameters(connection)
   }
 
   #cutLater(number: number): void {
@@ -127,16 +134,17 @@ export class SessionTransport {
     if (connection === undefined || isClosing()) return
     connection.cut(random.chance(1, 2) ? random.below(tunnelMs ?? 50) : undefined)
     if (this.isRoute(number)) this.#setup.onRouteCut()
-    const input = { kind: 'disconnected', connection: number, reason: 'cut', isOwn: false } as const
+    const input = { kind: 'disconnected', connection: number, reason: 'cut' } as const
     at(now() + (tunnelMs === undefined ? 0 : random.below(tunnelMs)), () => this.hear(input))
   }
 
-  #dial(): void {
-    const { random, now, at, whenRunning, put, latencyMs } = this.#setup
+  #dial(reader: Reader): void {
+    const { random, now, at, latencyMs } = this.#setup
+    const { whenRunning, put } = reader
     at(now() + 1 + random.below(1 + 2 * latencyMs), () =>
       whenRunning(() => {
         if (this.isFrozen) return
-        const number = this.#connect()
+        const number = this.#connect(reader)
         put(
           this.#connections.has(number)
             ? { kind: 'dialed', ...this.#parameters(number) }
@@ -151,22 +159,25 @@ export class SessionTransport {
     this.isFrozen = true
     for (const connection of this.#connections.values()) connection.cut(notifyAfterMs)
     this.#connections.clear()
-    this.#side?.close()
   }
 
-  hear(input: ConnectionInput): void {
-    const { process, whenRunning, put } = this.#setup
+  hear(input: Extract<ConnectionInput, { readonly kind: 'event' | 'disconnected' }>): void {
+    const { process } = this.#setup
+    const { whenRunning, put } = this.#readers.get(input.connection) ?? this.#setup
+    const side = this.#sides.get(input.connection)
     whenRunning(() => {
       if (this.isFrozen) return
-      if (input.kind === 'event') this.moves.onEvent(input.connection, input.event, process.now())
+      if (input.kind === 'event' && side) side.isOpen = true
+      if (input.kind === 'event' && (!side || input.event.kind === 'pong'))
+        this.moves.onEvent(side?.route ?? input.connection, input.event, process.now())
       if (input.kind === 'disconnected') this.#connections.delete(input.connection)
       put(input)
     })
   }
 
-  carryOut(output: ConnectionOutput): void {
+  carryOut(output: ConnectionOutput, reader: Reader = this.#setup): void {
     if (output.kind === 'send') this.#send(output.connection, output.call)
-    else if (output.kind === 'dial') this.#dial()
+    else if (output.kind === 'dial') this.#dial(reader)
     else this.#hangUp(output.connection)
   }
 
@@ -179,7 +190,9 @@ export class SessionTransport {
   #send(connection: number, call: SessionCall): void {
     const { process, random, onMoved } = this.#setup
     const write = (): void => this.#connections.get(connection)?.call(call)
-    if (this.delaysPings && call.kind === 'ping') process.whenRunning(write)
+    if (this.#sides.get(connection)?.isOpen === false) return
+    const isOfProgram = this.#readers.get(connection) === this.#setup
+    if (this.delaysPings && isOfProgram && call.kind === 'ping') process.whenRunning(write)
     else write()
     if (call.kind !== 'confirm' || this.isClosing) return
     this.moves.onConfirm(connection, call, process.now())

@@ -1,15 +1,13 @@
 /**
  * One session of a virtual client. It runs the real session state machine on the clock of the client's
- * process, as `SessionDriver` does in the client library. The connections belong either to that state machine
- * or to a separate thread.
+ * process, as `SessionDriver` does in the client library.
  */
 import type { Instant } from '@holdfast/primitives'
-import { createSessionMachine, type SessionOutput } from '@holdfast/session'
+import type { SessionOutput } from '@holdfast/session'
 import {
   type ConnectionOutput,
   createRoutedSession,
   type LockEnd,
-  LoopRenewals,
   type RoutedInput,
   type RoutedOutput,
   type RoutedSession,
@@ -45,7 +43,6 @@ export class VirtualSession {
   #mustEnd = false
   /** The locks that were held when the node expired the session. */
   #expired: readonly number[] = []
-  #renewals: LoopRenewals | undefined
   #executing = false
   #isReady = false
   #isOver = false
@@ -67,9 +64,8 @@ export class VirtualSession {
     }
     const transport = new SessionTransport({
       ...setup,
-      whenRunning: (action) =>
-        hasThread ? process.whenThreadRuns(action) : process.whenRunning(action),
-      put: (input) => (this.#thread ?? this).put(input),
+      whenRunning: (action) => process.whenRunning(action),
+      put: (input) => this.put(input),
       onExpired: () => {
         if (!this.isTrusted) this.#expired = [...this.#checker.held]
         setup.onExpired()
@@ -79,16 +75,15 @@ export class VirtualSession {
     const introduction = { kind: 'introduce', call: 0, name } as const
     const offer = { secret: transport.secret, lasts: outliveMs !== undefined }
     this.transport = transport
-    this.#machine = hasThread
-      ? (createSessionMachine(limits, { numbers }) as RoutedSession)
-      : createRoutedSession({ limits, first: transport.first, introduction, offer, numbers })
-    if (hasThread)
-      this.#thread = new ConnectionThread({
-        ...setup,
-        transport,
-        sendToProgram: (one) => this.put(one),
-      })
-    this.#thread?.send(introduction)
+    this.#machine = createRoutedSession({
+      limits,
+      first: transport.first,
+      introduction,
+      offer,
+      numbers,
+    })
+    if (hasThread) this.#thread = new ConnectionThread({ ...setup, transport, introduction })
+    this.#machine.failover.share(() => this.#thread, process.now())
     this.#executeAll()
     this.#awaitOpening()
   }
@@ -109,7 +104,7 @@ export class VirtualSession {
    * expired.
    */
   block(): void {
-    this.#thread?.startKeepalive()
+    this.#thread?.watch()
     const { at, now, process } = this.#setup
     const look = (): void =>
       at(Math.max(this.trust.until + ROUNDING_MS, now()), () => {
@@ -126,7 +121,6 @@ export class VirtualSession {
    */
   loop(pings: LoopPings, onRead: () => void): void {
     const { name, at, now, process, limits } = this.#setup
-    const since = process.now()
     const read = (): void => {
       this.transport.delaysPings = false
       this.#machine.onUnblocked()
@@ -137,34 +131,19 @@ export class VirtualSession {
     }
     const step = (): void => {
       if (process.isBlocked && !this.#mustEnd) {
-        if (pings !== 'own') this.#renew(since)
         this.put({ kind: 'tick' })
         at(Math.min(now() + limits.pingMsMax / 8, process.ranSince), step)
       } else process.whenRunning(read)
     }
     this.#machine.onBlocked()
     this.transport.delaysPings = pings === 'side'
+    this.#thread?.watch()
     step()
-  }
-
-  /** C9, as in `SessionDriver`. */
-  #renew(since: Instant): void {
-    if (this.hasEnded || this.#isOver) return
-    const { process } = this.#setup
-    const { conn } = this.#machine.failover
-    if (this.#renewals?.conn !== conn)
-      this.#renewals = new LoopRenewals(conn, {
-        secret: this.transport.secret,
-        openSide: (target) => this.transport.openSide(target),
-        afterRead: (action) => process.whenRunning(action),
-      })
-    this.#renewals.onLoop(since, process.now())
   }
 
   /** The program may check at any moment whether it holds its locks, even while it blocks its main thread. */
   #catchUp(): void {
-    this.#renewals?.read()
-    for (const news of this.#thread?.readUpdates() ?? [])
+    for (const news of this.#thread?.readNews() ?? [])
       this.#machine.handle({ kind: 'heard', news }, this.#setup.process.now())
     this.transport.moves.assertWithinLease(this.#machine.trustedUntil)
   }
@@ -242,7 +221,7 @@ export class VirtualSession {
 
   /** Like `cut`, but a session that still delivers its `close` may finish, unless its process exits first. */
   end(notifyAfterMs: number | undefined): void {
-    const isClosing = this.hasEnded && (this.#thread ?? this.#machine).deadline() !== undefined
+    const isClosing = this.hasEnded && this.#machine.deadline() !== undefined
     if (isClosing && notifyAfterMs !== undefined && !this.transport.isFrozen) {
       this.#isOver = true
       this.transport.isClosing = true
@@ -275,12 +254,9 @@ export class VirtualSession {
     if (this.#isOver) return
     if (output.kind === 'ready') this.#isReady = true
     if (output.kind === 'lost') this.#assertMayLose(output.end)
-    if (output.kind === 'rerouted' && this.#thread === undefined) this.transport.isMoving = false
-    if (output.kind === 'send') this.#thread?.send(output.call)
-    else {
-      this.#checker.hear(output, this)
-      this.#setup.hear(output)
-    }
+    if (output.kind === 'rerouted') this.transport.isMoving = false
+    this.#checker.hear(output, this)
+    this.#setup.hear(output)
   }
 }
 

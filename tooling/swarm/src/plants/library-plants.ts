@@ -99,9 +99,16 @@ const bugs: readonly Bug[] = [
     schedule: 'operator-revokes',
   },
   {
+    name: 'branch-expires-unread',
+    file: 'packages/session/src/route/failover.ts',
+    find: 'this.#shared?.catchUp(this.conn, now)',
+    replace: '',
+    note: 'after a block, one session checks the lease of another before that has read its renewals',
+    schedule: 'rolling-restarts',
+  },
+  {
     name: 'old-news-of-the-thread',
-    seed: 69,
-    file: 'packages/client/src/connection/thread/threaded-port.ts',
+    file: 'packages/client/src/connection/thread/keepalive.ts',
     find: 'now - (sharedNow() - update.at)',
     replace: 'now',
     note: 'a program that has blocked counts the promises to its thread from the moment at which it reads them',

@@ -1,7 +1,7 @@
 import type { Bug } from './plant.ts'
 
 const routeCalls = 'apps/node/src/machine/sessions/route-calls.ts'
-const lifetimes = 'apps/node/src/machine/sessions/lifetimes.ts'
+const pings = 'apps/node/src/machine/sessions/pings.ts'
 const routes = 'apps/node/src/machine/routes/routes.ts'
 const holder = 'packages/lock-engine/src/reclaim/holder-reclaims.ts'
 const openTree = 'packages/lock-engine/src/reclaim/open-tree.ts'
@@ -36,19 +36,35 @@ export const movePlants: readonly Bug[] = [
   },
   {
     name: 'side-lease-unrecorded',
-    seed: 69_040_001,
-    file: lifetimes,
-    find: 'return this.grantLease(session, now)',
-    replace: 'return this.#context.authorityMs(now)',
+    file: pings,
+    find: 'renewed ? lifetimes.grantLease(renewed.session, now) : 0',
+    replace:
+      'renews ? (renewed ? this.#context.authorityMs(now) : 0) : lifetimes.grantLease(session, now)',
+    also: [{ file: pings, find: 'renewed && grantedMs > 0', replace: '!renews && grantedMs > 0' }],
     note: 'C9: a node grants a lease over a side connection, and does not record it',
     schedule: 'side-renewals',
   },
   {
+    name: 'thread-replays-no-calls',
+    file: 'packages/session/src/ledger/mirror.ts',
+    find: 'else if (mayChangeLocks(open))',
+    replace: 'else if (false)',
+    note: 'the keepalive thread reclaims a lock as it was before a call that the node has executed',
+    schedule: 'side-renewals',
+  },
+  {
+    name: 'program-ignores-take-over',
+    file: 'packages/session/src/route/shared-session.ts',
+    find: '!this.#memory.claim()',
+    replace: 'false',
+    note: 'a program goes on with its old route after its keepalive thread has failed over',
+    schedule: 'side-renewals',
+  },
+  {
     name: 'side-renews-the-ended',
-    seed: 69_040_001,
-    file: lifetimes,
-    find: 'if (id === undefined || id !== idOf',
-    replace: 'if (id === undefined) return this.#context.authorityMs(now)\n    if (id !== idOf',
+    file: pings,
+    find: 'lifetimes.grantLease(renewed.session, now) : 0',
+    replace: 'lifetimes.grantLease(renewed.session, now) : this.#context.authorityMs(now)',
     note: 'C9: a side pong renews a session whose `closed` lies unread',
     schedule: 'side-renewals',
   },

@@ -53,14 +53,6 @@ export const timeoutPlants: readonly Bug[] = [
     schedule: 'blocked-then-silent',
   },
   {
-    name: 'keepalive-extends',
-    file: client,
-    find: ' && call !== STAND_IN_CALL',
-    replace: '',
-    note: 'a hung program keeps its locks for `mayBlockMs` plus the timeout',
-    schedule: 'blocked-then-silent',
-  },
-  {
     name: 'grace-ignores-entries',
     file: barrier,
     find: 'if (!this.#registry.isSettled) return false // T4',
@@ -135,8 +127,8 @@ export const timeoutPlants: readonly Bug[] = [
   {
     name: 'empty-session-inherits',
     file: client,
-    find: 'if (!this.#ledger.isEmpty) next.lease',
-    replace: 'next.lease',
+    find: 'inherits && !this.#ledger.isEmpty',
+    replace: 'inherits',
     note: 'a session without locks keeps its extension through a failover',
     schedule: 'move-reaches-one',
   },

@@ -65,6 +65,8 @@ export class Process {
   main: Process = this
   /** The longest session timeout that the program's options allow. */
   timeoutMs: Millis
+  /** True if the program has given `mayBlockMs`. */
+  limitsBlocks = false
   /** True when the program has called `close`. */
   isClosed = false
   /** Until when that call must leave the locks of running work alone. */

@@ -112,6 +112,11 @@ export class ProgramChecker {
     return this.#world.options.mayLose === 'nothing'
   }
 
+  /** True when this world may cost a program its locks. */
+  get mayPause(): boolean {
+    return this.#world.options.mayLose === undefined
+  }
+
   /** True when no fault of this world may cost a ticket or a marker. */
   get keepsReservations(): boolean {
     return this.#world.options.reservations === 'kept'
@@ -175,7 +180,9 @@ export class ProgramChecker {
     this.note(program, `lost ${key}`, String(error))
     if (this.#isLostWithRight(program, error) || this.#isRevoked(program, error)) return
     const timeoutMs = Math.min(process.timeoutMs, grantedTimeoutMs(this.#world))
-    const exceedsTolerance = this.#exceeds(process, timeoutMs)
+    const isSpared =
+      this.faults.hadOnlyBlocks(program) && !this.access.wasJustRemoved(program, this.now)
+    const exceedsTolerance = !isSpared && this.#exceeds(process, timeoutMs)
     if (this.isExempt('lock-lost-in-faults', { isBackedUp, exceedsTolerance })) return
     // The loss of one session ends all locks of its program.
     const grants = isBackedUp || timeoutMs === 0 ? [] : [...observed.unregisteredGrants.values()]

@@ -121,10 +121,16 @@ export class Program {
     for (;;) {
       await delay(random.below(8_000), 0, { ref: false })
       if (this.#isEnding || process.isClosed) return
-      const forMs = random.below(random.pick([300, 3_000, 6_000]))
+      const forMs = random.below(
+        random.pick([300, 3_000, 6_000, checker.mayPause ? 20_000 : 6_000]),
+      )
       checker.note(process.program, 'stands still', forMs)
-      checker.faults.add({ kind: 'outage', program: process.program }, forMs)
+      // Its thread keeps the locks of a program that only blocks, unless the program has set a limit.
+      const isPause = checker.mayPause && random.chance(1, 3)
+      const isBlock = !isPause && process.hasThread && !process.limitsBlocks
+      checker.faults.add({ kind: 'outage', program: process.program, isBlock }, forMs)
       process.stall(forMs, random.chance(1, 2))
+      if (isPause && process.hasThread) process.thread.stall(forMs, true)
     }
   }
 

@@ -31,6 +31,6 @@ export function replaceSystem(): void {
 
 /** Loads what the client library would start in a thread, and what `embed` loads late. Call this before the first program connects. */
 export async function loadConnectionThread(): Promise<void> {
-  await import(`${client}connection/thread/connection-thread.ts`)
+  await (await import(`${client}connection/thread/connection-thread.ts`)).loadDriver()
   await import(`${node}thread/threaded-node.ts`)
 }

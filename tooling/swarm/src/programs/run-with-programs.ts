@@ -178,7 +178,7 @@ function createPrograms(
       ...asLeader,
     }
     const setup = withOwnTimeout(usual, world)
-    // Neither a thread nor an embedded node opens branches.
+    // An embedded node opens no branches.
     if (habit === 'none' || at === 1 || habits.chance(1, 3)) return setup
     if (habit === 'threads') return withThread(setup, world, habits)
     // An embedded program loses its locks with its node, and is no user.
@@ -217,16 +217,18 @@ function drawJobs({ simulation, options }: World, random: Random): readonly Job[
   return options.handsOver || simulation.random('tickets').chance(1, 6) ? ticketJobs : menu
 }
 
-/** The connection thread performs session failovers while the program blocks. */
+/** The program blocks its event loop, and may limit that. */
 function withThread(setup: ProgramSetup, { options }: World, random: Random): ProgramSetup {
   // A program that blocks for longer than it has announced loses its locks.
   const mayBlockMs = random.pick([options.mayLose === undefined ? 4_000 : 60_000, 60_000])
   // A stall would add to the script's outage.
   const blocks = random.chance(2, 3) && options.needsFullTimeout !== true
+  const fate = blocks ? 'stands-still' : setup.fate
+  if (random.chance(2, 3)) return { ...setup, fate }
   return {
     ...setup,
-    fate: blocks ? 'stands-still' : setup.fate,
-    start: () => withTimeoutOf(setup.start(), mayBlockMs),
+    fate,
+    start: () => Object.assign(withTimeoutOf(setup.start(), mayBlockMs), { limitsBlocks: true }),
     connect: (given) => setup.connect({ ...given, mayBlockMs }),
   }
 }

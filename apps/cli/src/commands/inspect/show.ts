@@ -1,4 +1,4 @@
-import type { Cluster, LockQueryFilter, LockReport } from '@holdfast/client'
+import type { Cluster, LockQueryFilter, LockReport, SessionReport } from '@holdfast/client'
 import { reservedFor } from '@holdfast/client/internal'
 import {
   isAuxiliary,
@@ -115,4 +115,15 @@ export function rangeOf(lock: LockReport): string {
 export function whose(lock: OfSession & Pick<LockReport, 'program'>): string {
   const who = writeProgram(lock) || `session ${nameOfSession(lock)}`
   return reservedFor(lock) ?? (lock.orphan === true ? `an orphan that ${who} left` : who)
+}
+
+const STALLED_MAX = 3
+
+/** Names the programs that hold locks and do not run, the longest first. */
+export function describeStalled(sessions: readonly SessionReport[]): readonly string[] {
+  const longest = sessions.toSorted((a, b) => b.silentMs - a.silentMs).slice(0, STALLED_MAX)
+  return longest.map(
+    (one) =>
+      `${whose(one)} has been silent for ${formatMillis(one.silentMs)}: its event loop is blocked, or it is paused or cut off.`,
+  )
 }

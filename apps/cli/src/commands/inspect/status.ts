@@ -16,10 +16,10 @@ import { commandOn } from '../../io/format-lock.ts'
 import { adviceOf } from '../../io/format-status.ts'
 import { storeLines } from '../../io/format-store.ts'
 import { type Paint, type Terminal, toJson } from '../../io/terminal.ts'
-import { sessionsIfKnown } from '../queries/find-sessions.ts'
+import { isStalled, sessionsIfKnown } from '../queries/find-sessions.ts'
 import { describeCycles, waitsIfKnown } from '../queries/find-waits.ts'
 import { isGranting } from './members.ts'
-import { whose } from './show.ts'
+import { describeStalled, whose } from './show.ts'
 import { moreLocks, SUMMARY_COLUMNS, summariesInJson } from './summary-table.ts'
 
 /** How many wait cycles are described. */
@@ -47,15 +47,24 @@ export async function status(cluster: Cluster, terminal: Terminal): Promise<numb
   const waits = sessions && (await waitsIfKnown(cluster, sessions))
   const use = sessions && usageOf(sessions)
   const [oldestWait] = waits?.waits ?? []
+  const stalled = (sessions ?? []).filter(isStalled)
   const lines = [
-    ...verdictOf(known, waits, terminal.paint),
+    ...verdictOf(known, waits, terminal.paint, stalled.length > 0),
     ...factsOf(known, use && { ...use, ...callersOf(waits) }),
     ...describeLargest(sessions ?? []),
+    ...describeStalled(stalled).flatMap((line) => wrap(line, terminal.screen)),
     ...hintOnTimeout(known, sessions),
     ...(waits === undefined ? [] : describeWaits(waits, terminal)),
   ]
   const contended = waits && summariesInJson(waits)
-  const forPrograms = { ...known, use, oldestWait, circles: waits?.circles, contended }
+  const forPrograms = {
+    ...known,
+    use,
+    oldestWait,
+    circles: waits?.circles,
+    contended,
+    ...(stalled.length > 0 && { stalled }),
+  }
   terminal.print(terminal.json ? toJson(forPrograms) : lines.join('\n'))
   return isGranting(known) ? EXIT.ok : EXIT.unavailable
 }
@@ -106,6 +115,7 @@ export function verdictOf(
   known: NodeStatus,
   waits: Survey | undefined,
   paint: Paint,
+  hasStalled = false,
 ): readonly string[] {
   const advice = adviceOf(known, paint)
   if (advice.length > 0) return advice
@@ -115,6 +125,8 @@ export function verdictOf(
     const who = waits.circles.every(isOwn) ? 'a program is' : 'programs are'
     return [paint.red(`The nodes are healthy, but ${who} stuck in a deadlock.`)]
   }
+  if (hasStalled)
+    return [paint.yellow('The nodes are healthy, but a program with locks is blocked.')]
   return [
     waits.contended.some(isSlow)
       ? paint.yellow('The nodes are healthy, but a program has waited for long.')

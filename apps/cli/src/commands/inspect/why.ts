@@ -17,9 +17,10 @@ import { EXIT } from '../../io/exit-code.ts'
 import { wrap } from '../../io/fit-text.ts'
 import { type Terminal, toJson } from '../../io/terminal.ts'
 import { findLocks, untilKnown } from '../queries/find-locks.ts'
-import { connectionsOf, findSessions } from '../queries/find-sessions.ts'
+import { connectionsOf, findSessions, isStalled } from '../queries/find-sessions.ts'
 import { waitsIfKnown } from '../queries/find-waits.ts'
 import { addressOf, type NamedLock, resolveLock } from '../queries/named-lock.ts'
+import { describeStalled } from './show.ts'
 import { explain, explainSemaphore, type Step } from './why-text.ts'
 
 /** How many steps are shown. */
@@ -44,16 +45,29 @@ export async function why(cluster: Cluster, named: NamedLock, terminal: Terminal
     ...stateOf(step.holder, sessions, limitedUser),
   }))
   const { isCircle } = path
+  const holders = new Set(steps.map(({ holder }) => sessionOf(holder)))
+  const stalled = sessions.filter(
+    (one) => isStalled(one) && connectionsOf(one).some((name) => holders.has(name)),
+  )
   if (terminal.json) {
     const detailed = await Promise.all(steps.map((step) => withDetails(cluster, step)))
-    terminal.print(toJson({ steps: detailed, isCircle, semaphore: semaphore && summaryOf(locks) }))
+    terminal.print(
+      toJson({
+        steps: detailed,
+        isCircle,
+        semaphore: semaphore && summaryOf(locks),
+        ...(stalled.length > 0 && { stalled }),
+      }),
+    )
     return EXIT.ok
   }
   const { sentences, advice } =
     (semaphore && !isCircle && explainSemaphore(locks)) ||
     explain(steps, path, { shown, locks }, survey)
   // The advice is a command, which stays in one line so that it can be copied.
-  const lines = sentences.flatMap((line) => wrap(line, terminal.screen))
+  const lines = [...sentences, ...describeStalled(stalled)].flatMap((line) =>
+    wrap(line, terminal.screen),
+  )
   terminal.print([...lines, ...(advice === undefined ? [] : [advice])].join('\n'))
   return EXIT.ok
 }

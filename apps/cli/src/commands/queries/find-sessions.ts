@@ -1,6 +1,7 @@
 /** Finds and compares sessions for the commands of an operator. */
 import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
 import { keyOfSession, lastingIdOf, type OfSession, sessionOf } from '@holdfast/console/internal'
+import { LONG_BLOCK_MS } from '@holdfast/session/internal'
 import { usageError } from '../../io/exit-code.ts'
 import { findLocks, untilKnown } from './find-locks.ts'
 
@@ -41,6 +42,11 @@ export async function readSessions(cluster: Cluster): Promise<SessionList> {
 /** The names of a session and of its direct sessions (branches), in the form that queries take. */
 export function connectionsOf(of: OfSession & Pick<SessionReport, 'branches'>): readonly string[] {
   return [sessionOf(of), ...(of.branches ?? [])]
+}
+
+/** A program that runs pings several times a second. */
+export function isStalled({ held, silentMs }: SessionReport): boolean {
+  return held > 0 && silentMs >= LONG_BLOCK_MS
 }
 
 /** True for a session id prefix, as tables show it. */

@@ -1,5 +1,10 @@
 /** `holdfast release`: revokes one lock from all its holders, and frees its orphans. */
-import { CallRefusedError, type Cluster, type LockReport } from '@holdfast/client'
+import {
+  CallRefusedError,
+  type Cluster,
+  type LockReport,
+  type SessionReport,
+} from '@holdfast/client'
 import { reservedFor } from '@holdfast/client/internal'
 import { nameOfSession, sessionOf } from '@holdfast/console/internal'
 import { writeResource } from '@holdfast/lock-engine/internal/script'
@@ -9,6 +14,7 @@ import type { Terminal } from '../../io/terminal.ts'
 import { idOf } from '../inspect/locks-table.ts'
 import { whoHas, whose } from '../inspect/show.ts'
 import { findLocks } from '../queries/find-locks.ts'
+import { connectionsOf, readSessions } from '../queries/find-sessions.ts'
 import { type NamedLock, resolveLock } from '../queries/named-lock.ts'
 import {
   ACK_TIMEOUT_MS,
@@ -21,6 +27,9 @@ import {
   reportStillHeld,
   whileHeld,
 } from './revoked-locks.ts'
+
+/** A program that is silent for so long will not answer. */
+const BLOCKED_MS = 4_000
 
 export interface ReleaseFlags extends RevokeFlags {
   readonly force?: boolean
@@ -101,12 +110,16 @@ class Revoker {
   }
 
   /**
-   * A program blocked under `mayBlockMs` cannot acknowledge, yet its session stays alive, so only ending the
+   * A program that blocks its event loop cannot acknowledge, yet its session stays alive, so only ending the
    * session frees the locks. The operator's confirmation covers that only if the program loses nothing else.
    */
   async endIfSilent(taken: readonly LockReport[]): Promise<void> {
-    const lock = taken.find((one) => this.#isOverdue(one))
+    const lock = taken.find((one) => this.#isOverdue(one, BLOCKED_MS))
     if (lock === undefined || this.#silentSessions.has(sessionOf(lock))) return
+    // A program that runs may take longer, because it waits for its work.
+    const isOwn = (one: SessionReport): boolean => connectionsOf(one).includes(sessionOf(lock))
+    const silentMs = (await readSessions(this.#cluster)).known.find(isOwn)?.silentMs ?? Infinity
+    if (silentMs < BLOCKED_MS && !this.#isOverdue(lock, ACK_TIMEOUT_MS)) return
     const session = sessionOf(lock)
     this.#silentSessions.add(session)
     const all = await findLocks(this.#cluster, { session })
@@ -131,9 +144,9 @@ class Revoker {
     })
   }
 
-  #isOverdue(lock: LockReport): boolean {
+  #isOverdue(lock: LockReport, afterMs: number): boolean {
     const agreedAt = this.#agreedAt.get(revocationKey(lock)) ?? Number.POSITIVE_INFINITY
-    return lock.orphan !== true && performance.now() - agreedAt >= ACK_TIMEOUT_MS
+    return lock.orphan !== true && performance.now() - agreedAt >= afterMs
   }
 }
 

@@ -42,6 +42,8 @@ export type NodeFact =
    * migrate yet. `locks`: how many its sessions have.
    */
   | { readonly kind: 'handing-over'; readonly locks: number }
+  /** A program's event loop has not run for long. Its keepalive thread renews its lease. */
+  | { readonly kind: 'program-blocked'; readonly program: string; readonly forMs: number }
   /** The node took `count` locks from a session. Its client may reclaim them elsewhere. */
   | { readonly kind: 'locks-lost'; readonly why: string; readonly count: number }
   /** A single-node cluster saved locks for its next incarnation, or that incarnation restored them. */

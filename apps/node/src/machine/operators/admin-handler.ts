@@ -337,7 +337,10 @@ export class AdminHandler {
     for (const open of this.#context.sessionManager.openSessions()) {
       const { id, session, program, openedAt, heardAt, isTokenRemoved } = open
       if (session <= after || !this.#context.sessionManager.isListed(open)) continue
-      const times = { forMs: Math.floor(now - openedAt), silentMs: Math.floor(now - heardAt) }
+      const times = {
+        forMs: Math.floor(now - openedAt),
+        silentMs: Math.floor(now - (open.block ? open.pingedAt : heardAt)),
+      }
       page.push({
         ...(id && { id }),
         ...(isTokenRemoved && { isTokenRemoved }),

@@ -20,7 +20,7 @@ import { LeaseExtensions } from './lease-extensions.ts'
 import type { CloseReason, SessionManagerContext } from './manager-context.ts'
 import type { RouteCalls } from './route-calls.ts'
 import { SessionLeases } from './session-leases.ts'
-import type { Sessions } from './sessions.ts'
+import type { OpenSession, Sessions } from './sessions.ts'
 
 export class Lifetimes {
   readonly extensions: LeaseExtensions
@@ -102,15 +102,17 @@ export class Lifetimes {
     return extension
   }
 
-  /** The same for a ping on a side connection (C9). A session that has ended, or is failing over, gets no lease. */
-  renew(named: { readonly session: string; readonly secret: string }, now: Instant): Millis {
+  /** The session that a ping on a side connection renews (C9). One that has ended, or is failing over, gets no lease. */
+  renewedBy(
+    named: { readonly session: string; readonly secret: string },
+    now: Instant,
+  ): OpenSession | undefined {
     const { self, routes, idOf } = this.#context
     const session = Number(named.session.slice(self.length + 1))
     const id = named.session === `${self}/${session}` ? this.#sessions.get(session)?.id : undefined
     const phase = routes.table.get(session)?.phase ?? 'serving'
-    if (id === undefined || id !== idOf?.(named.secret) || phase !== 'serving') return 0
-    this.#sessions.heard(session, now)
-    return this.grantLease(session, now)
+    if (id === undefined || id !== idOf?.(named.secret) || phase !== 'serving') return undefined
+    return this.#sessions.heard(session, now)
   }
 
   hasLease(session: SessionNumber): boolean {
@@ -187,7 +189,12 @@ export class Lifetimes {
       this.#freeAt(session, until)
     }
     const kept = { keptMs: this.forClients(forMs) }
-    for (const one of saved) end(one, this.#leases.until(one) ?? now, kept)
+    for (const one of saved) {
+      // A blocked program hears of it only through its keepalive thread.
+      const side = this.#sessions.get(one)?.side
+      if (side !== undefined) end(side, now, kept)
+      end(one, this.#leases.until(one) ?? now, kept)
+    }
     this.#endedSessions.shorten(saved, forMs) // The next start covers only `forMs` of each last lease.
     for (const one of this.#sessions.numbers()) if (!engine.holds(one)) end(one, now)
     this.closeAll('node-stopped', now)

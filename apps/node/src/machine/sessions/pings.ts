@@ -1,6 +1,7 @@
 /** Answers pings. Each renews the session's lease, and may tell the deadlock search about its program. */
 import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
+import { LONG_BLOCK_MS, STAND_IN_CALL, wordsOfProgram } from '@holdfast/session/internal'
 import type { Lifetimes } from './lifetimes.ts'
 import type { SessionManagerContext } from './manager-context.ts'
 import type { OpenSession } from './sessions.ts'
@@ -17,20 +18,26 @@ export class Pings {
   }
 
   /** True for a ping that only renews a running lease, and so fits a short turn. */
-  isPlain(open: OpenSession, { isJoint, tasks, timeoutMs = 0 }: Ping, now: Instant): boolean {
-    if (isJoint || tasks || !this.#lifetimes.hasLease(open.session)) return false
+  isPlain(open: OpenSession, ping: Ping, now: Instant): boolean {
+    const { isJoint, tasks, timeoutMs = 0 } = ping
+    if (isJoint || tasks || isOfThread(ping) || !this.#lifetimes.hasLease(open.session))
+      return false
     return this.#lifetimes.extensions.isSteady(open, timeoutMs, now)
   }
 
-  answer({ session, branchOf, id }: OpenSession, ping: Ping, now: Instant): SessionEvent {
+  answer(open: OpenSession, ping: Ping, now: Instant): SessionEvent {
+    const { session, branchOf, id } = open
     const { call, sent, isJoint, tasks, renews, timeoutMs = 0 } = ping
     const [lifetimes, program] = [this.#lifetimes, branchOf ?? id]
     if (program !== undefined && tasks)
       this.#context.engine.handle({ kind: 'session-tasks', session, program, waits: tasks }, now)
     if (program !== undefined && isJoint)
       this.#context.engine.handle({ kind: 'session-joint', session, program }, now)
-    const grantedMs = renews ? lifetimes.renew(renews, now) : lifetimes.grantLease(session, now)
-    const extension = grantedMs > 0 && !renews && lifetimes.extend(session, timeoutMs, now)
+    const renewed = renews ? lifetimes.renewedBy(renews, now) : open
+    const grantedMs = renewed ? lifetimes.grantLease(renewed.session, now) : 0
+    const extension = renewed && grantedMs > 0 && lifetimes.extend(renewed.session, timeoutMs, now)
+    if (renewed && renews) renewed.side = session
+    if (renewed) this.#watchBlock(renewed, isOfThread(ping), now)
     // The session lease expires before the node's lease does, so the client must learn the cause in advance.
     const threat = this.#context.threat(now)
     const authorityMs = lifetimes.forClients(grantedMs)
@@ -45,4 +52,19 @@ export class Pings {
     const forMs = lifetimes.forClients(extension.forMs)
     return extension.isRegistered ? { ...pong, extendedMs: forMs } : { ...pong, offeredMs: forMs }
   }
+
+  #watchBlock(open: OpenSession, isBlocked: boolean, now: Instant): void {
+    open.block = isBlocked ? (open.block ?? 'short') : undefined
+    if (!isBlocked) open.pingedAt = now
+    if (open.block !== 'short' || now - open.pingedAt < LONG_BLOCK_MS) return
+    if (open.branchOf !== undefined) return
+    open.block = 'logged'
+    const [program, forMs] = [wordsOfProgram(open.program), Math.floor(now - open.pingedAt)]
+    this.#context.outbox.observe({ kind: 'program-blocked', program, forMs })
+  }
+}
+
+/** A keepalive thread pings only while its program blocks. */
+function isOfThread({ call, renews }: Ping): boolean {
+  return call === STAND_IN_CALL || renews !== undefined
 }

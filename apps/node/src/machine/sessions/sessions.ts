@@ -19,6 +19,11 @@ export interface OpenSession {
   readonly isEmbedded: boolean
   /** When the node got the last call of the session. */
   readonly heardAt: Instant
+  /** When the program itself last pinged, and whether its keepalive thread has pinged since. */
+  pingedAt: Instant
+  block: 'short' | 'logged' | undefined
+  /** The side connection that has renewed its lease last. */
+  side?: SessionNumber
   /** The client's cap on its lease. 0: none. */
   outliveMs: Millis
   /** Stable for the session's lifetime. Absent until the handshake. */
@@ -75,6 +80,8 @@ export class Sessions {
       ...known,
       openedAt: now,
       heardAt: now,
+      pingedAt: now,
+      block: undefined,
       outliveMs: 0,
       id: undefined,
       branchOf: undefined,

@@ -1,65 +1,70 @@
-/** Messages between the program's thread and the connection thread. */
+/** What passes between a program and the keepalive thread. The thread loads only this before a program blocks. */
 
 import type { MessagePort } from 'node:worker_threads'
-import type { Instant } from '@holdfast/primitives'
-import type { SessionCall, SessionEvent } from '@holdfast/session'
-import type { ClientLimits, SideTarget, StandInLimits } from '@holdfast/session/internal'
-import type { ConnectAttempt } from '../../base/errors.ts'
-import type { Dialing, DialReport } from '../dial.ts'
+import type { Instant, Millis } from '@holdfast/primitives'
+import type { SessionCall } from '@holdfast/session'
+import type { ClientLimits, RouteState, StandInNews } from '@holdfast/session/internal'
+import type { Dialing } from '../dial.ts'
 
-/**
- * How long the thread sends keepalives for its program, and whether it performs session failover (`lasts`).
- */
-export type ThreadLimits = ClientLimits & StandInLimits & { readonly lasts: boolean }
+/** The words of a session. */
+export const OWNER = 0
+export const LENGTH = 1
+/** How many lease updates the thread has posted. */
+export const UPDATES = 2
+/** The words of a program. */
+export const SESSIONS_WITH_LOCKS = 0
+/** How often the thread has renewed a lease. */
+export const RENEWALS = 1
 
-/** Asks for a session. The thread opens its first connection, and all later ones. */
-export interface DialRequest {
-  readonly addresses: readonly string[]
-  readonly dialing: Dialing
-  readonly limits: ThreadLimits
-  /** True when the program has a function for its token. */
-  readonly asksForToken: boolean
-  /** Takes `ToThread`, and gives a `DialResult` and then `FromThread`. */
+/** Asks the thread to keep a session alive whenever its program blocks, until `port` closes. */
+export interface WatchRequest {
+  /** Takes `ToThread`, and gives `LeaseUpdate`. */
   readonly port: MessagePort
-  /** Carries lease updates, which the program reads on each tick and after a possible stall. */
-  readonly leaseUpdates: MessagePort
-  /** One number: 1 when the last calls are on their way to the node. */
-  readonly done: Int32Array<SharedArrayBuffer>
+  readonly ofSession: Int32Array
+  readonly ofProgram: Int32Array
+  /** One number: the `sharedNow` of a recent turn of the program's event loop. */
+  readonly turnAt: Float64Array
+  readonly secret: string
+  readonly introduction: SessionCall | undefined
+  readonly limits: ClientLimits
+  readonly mayBlockMs: Millis
 }
 
-/** Asks for a side connection, which lasts until `port` closes. */
-export interface SideRequest {
+/** How the thread reaches the nodes. */
+export interface Nodes {
+  /** That of the session's route. */
   readonly address: string
+  readonly given: readonly string[]
+  /** True if the thread may use discovered addresses. */
+  readonly follows: boolean
   readonly dialing: Dialing
-  readonly target: SideTarget
-  /** Takes the program's time for each ping, and gives a `Renewal` for each pong. */
-  readonly port: MessagePort
 }
 
-/** The result of a dial request: the thread's first message. */
-export type DialResult =
-  /** `at`: the index of the address that answered. */
-  | { readonly kind: 'dialed'; readonly at: number; readonly report: DialReport }
-  | { readonly kind: 'not-dialed'; readonly attempts: readonly ConnectAttempt[] }
-  | { readonly kind: 'failed'; readonly error: unknown }
+export interface PublishedState {
+  readonly state: RouteState
+  readonly version: number
+  /** The program's clocks at that moment: that of the session, `sharedNow`, and the time of day. */
+  readonly now: Instant
+  readonly shared: Instant
+  readonly wall: Millis
+}
 
-export type ToThread =
-  /** The calls of one turn. */
-  | SessionCall[]
-  /** The program's `sharedNow` before a ping. */
-  | Instant
-  /** Further addresses, with their tokens. */
-  | Map<string, string>
-  /** Answers `wants-token`. */
-  | { readonly token: string }
-  /** The last message. */
-  | 'close'
+/** The newest value of each field counts. */
+export interface ToThread {
+  readonly published?: PublishedState
+  readonly nodes?: Nodes
+  readonly log?: Uint8Array
+}
 
-export type FromThread =
-  | { readonly kind: 'events'; readonly events: readonly SessionEvent[] }
-  /** The thread is about to dial, and the program's token may have changed. */
-  | { readonly kind: 'wants-token' }
-  /** The thread has dialed again. */
-  | { readonly kind: 'redialed'; readonly report: DialReport }
-  /** No node can resume the session. */
-  | { readonly kind: 'closed'; readonly reason: string }
+/** Its time is the program's `sharedNow`. `version`: of the state from which the thread has begun. */
+export type LeaseUpdate = StandInNews & { readonly version?: number }
+
+/** A session as the thread knows it. */
+export interface Watched {
+  readonly request: WatchRequest
+  readonly known: ToThread
+  /** The program's `sharedNow`, or a little less: Bun and Deno restart that clock in each thread. */
+  now(): Instant
+  /** Takes the messages that have not been delivered yet. */
+  catchUp(): void
+}

@@ -25,7 +25,7 @@ export const longLoops: Schedule = {
   },
 }
 
-/** Such loops renew over side connections (C9). Meanwhile an operator revokes, clocks step, and a node fails. */
+/** Keepalive threads renew for blocked programs, and fail over (C9, C10). Meanwhile an operator revokes, clocks step, and a node fails. */
 export const sideRenewals: Schedule = inRounds({
   name: 'side-renewals',
   takesGrace: true,
@@ -41,12 +41,14 @@ export const sideRenewals: Schedule = inRounds({
     }
     sometimes(16, () => {
       const { client } = random.pick(world.workingClients)
-      client.loop(promiseMs * random.pick([0.5, 1.2, 2, 3]), random.pick(['side', 'both'] as const))
+      const lengthMs = promiseMs * random.pick([0.5, 1.2, 2, 3])
+      if (random.chance(1, 2)) client.block(lengthMs)
+      else client.loop(lengthMs, random.pick(['side', 'own'] as const))
     })
     sometimes(6, () => revokeOne(stage, false))
     sometimes(2, () => clientClockStep(world, random))
     const node = random.pick(stage.others())
     const faults = [() => node.crash(), () => stage.restart(node), () => stage.isolate(node)]
-    sometimes(1, random.pick(faults))
+    sometimes(1, random.pick([...faults, () => node.give({ kind: 'leave' })]))
   },
 })

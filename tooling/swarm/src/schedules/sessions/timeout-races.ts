@@ -171,10 +171,10 @@ export const timeoutRaces: readonly Schedule[] = [
     })
     at(1.9, () => silence(holder, a, c))
   }),
-  // Keepalive pings neither renew the extension nor end it.
+  // With `mayBlockMs`, keepalive pings neither renew the extension nor end it.
   race('blocked-then-silent', (stage) => {
     const { a, at, silence, promiseMs, world } = stage
-    const holder = new Holder(stage, a, 'x', { hasThread: true })
+    const holder = new Holder(stage, a, 'x', { hasThread: true, limitsBlocks: true })
     at(1, () => holder.client.block(2 * TIMEOUT * promiseMs))
     at(1.8, () => silence(holder, a))
     stage.after(promiseMs + (world.options.timeoutMs ?? 0), () => {

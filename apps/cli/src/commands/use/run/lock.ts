@@ -244,6 +244,8 @@ async function reportTrouble(
   }
 }
 
+const NODE_LAG_MS = 1_000
+
 /**
  * After a lock is lost, reports what is wrong with the cluster. The error itself only says that the session
  * ended.
@@ -254,7 +256,10 @@ export async function reportWhyLost(
   terminal: Terminal,
 ): Promise<void> {
   if (!isOutage(loss)) return
-  const trouble = (await answerSoon(cluster.status()))?.trouble
+  const ask = async (): Promise<NodeStatus | undefined> => await answerSoon(cluster.status())
+  const first = await ask()
+  // The command ends before its lease, and so before the node has lost its own.
+  const { trouble } = (first && !first.trouble ? await delay(NODE_LAG_MS).then(ask) : first) ?? {}
   if (trouble === undefined) return
   terminal.tell(`no lock can be granted now: ${describeTrouble(trouble)}`, {
     event: 'trouble',

@@ -1,40 +1,26 @@
-/**
- * Performs session failover for a program in another thread. That program keeps its own session state
- * machine, because only it can tell when it has stopped using a lock. To it, this proxy looks like a port
- * that never breaks.
- */
-import type { Instant } from '@holdfast/primitives'
-import type { Asked } from '../contract/session-types.ts'
-import { withoutNoted } from '../ledger/completions.ts'
-import type { SessionCall, SessionEvent } from '../model/messages.ts'
-import { FailoverManager } from './failover.ts'
-import {
-  type LastingInput,
-  type LastingOptions,
-  type LastingOutput,
-  type LastingSession,
-  OWN_CALL,
-} from './types.ts'
+/** Drives a `FailoverManager` without a session machine, so that a test makes each call and ping itself. */
+import { withoutNoted } from '../src/ledger/completions.ts'
+import { FailoverManager } from '../src/route/failover.ts'
+import { OWN_CALL } from '../src/route/types.ts'
 
-/** Creates a session on its first connection. Give it the call `introduce` first, if there is one. */
-export function createLastingSession(options: LastingOptions): LastingSession {
-  return new FailoverProxy(options)
+export function createLastingSession(options) {
+  return new FailoverDriver(options)
 }
 
-class FailoverProxy implements LastingSession {
-  readonly #put = (output: LastingOutput): void => void this.#outputs.push(output)
+class FailoverDriver {
+  readonly #put = (output) => void this.#outputs.push(output)
   readonly #failover: FailoverManager
-  readonly #outputs: LastingOutput[] = []
+  readonly #outputs = []
   /**
    * A replay must name every lock that its `confirm` has counted, so these wait until the failover is
    * complete.
    */
-  readonly #givenUp: Extract<SessionCall, { readonly kind: 'give-up' }>[] = []
+  readonly #givenUp = []
   #isOver = false
 
-  constructor({ secret, lasts = true, ...options }: LastingOptions) {
+  constructor({ secret, lasts = true, ...options }) {
     this.#failover = new FailoverManager(
-      { ...options, offer: { secret, lasts }, hasFixedWindow: true },
+      { ...options, offer: { secret, lasts } },
       {
         put: this.#put,
         emit: () => undefined,
@@ -46,19 +32,20 @@ class FailoverProxy implements LastingSession {
     )
   }
 
-  handle(input: LastingInput, now: Instant): void {
+  handle(input, now) {
     const failover = this.#failover
     if (input.kind === 'close') this.#end(undefined)
     else if (input.kind !== 'call') failover.take(input, now)
     else if (!this.#isOver) this.#onCall(input.call, now)
     for (const call of failover.isServing ? this.#givenUp.splice(0) : []) {
       failover.ledger.revokeLocks(new Set(call.locks), '')
+      for (const lock of call.locks) failover.ledger.letGo(lock)
       failover.conn.send(call)
     }
     failover.flush(now)
   }
 
-  #onCall(call: SessionCall, now: Instant): void {
+  #onCall(call, now) {
     this.#failover.begin(call.kind === 'introduce' ? call : undefined)
     if (call.kind === 'close') this.#end(undefined, call.isLoss)
     else if (call.kind === 'give-up') this.#givenUp.push(call)
@@ -70,14 +57,14 @@ class FailoverProxy implements LastingSession {
       const { call: number, lock } = call
       const event = { kind: 'completion', call: number, lock, outcome: 'lost' } as const
       this.#put({ kind: 'event', event })
-    } else if (call.kind !== 'introduce') this.#failover.call({ kind: 'call', call } as Asked, now)
+    } else if (call.kind !== 'introduce') this.#failover.call({ kind: 'call', call }, now)
   }
 
   /**
    * Leases travel as updates and are stripped from pongs, so that a blocked program cannot violate C2 by
    * reading an earlier node's pong.
    */
-  #handleEvent(event: SessionEvent, now: Instant): void {
+  #handleEvent(event, now) {
     this.#failover.ledger.onEvent(event, now)
     if (event.kind === 'completion') this.#put({ kind: 'event', event: withoutNoted(event) })
     else if (event.kind !== 'pong') this.#put({ kind: 'event', event })
@@ -91,7 +78,7 @@ class FailoverProxy implements LastingSession {
    * `reason` is absent when the program has ended the session. Only then is `close` sent, which lets the
    * nodes free its locks.
    */
-  #end(reason: string | undefined, isLoss = false): void {
+  #end(reason: string | undefined, isLoss = false) {
     if (this.#isOver) return
     this.#isOver = true
     if (reason === undefined) this.#failover.sendLastCalls()
@@ -103,7 +90,7 @@ class FailoverProxy implements LastingSession {
     return this.#outputs.splice(0)
   }
 
-  deadline(): Instant | undefined {
+  deadline() {
     return this.#failover.deadline()
   }
 }

@@ -6,14 +6,9 @@ import type { NodeStatus } from '@holdfast/session/internal'
 import { readLoopbackToken } from '@holdfast/transport-ws/internal'
 import { CallRefusedError } from '../base/errors.ts'
 import { warnOfFallback } from '../base/fallback-warning.ts'
-import { isLocalAddress } from '../connection/addresses.ts'
-import { type DialOptions, type DialReport, shuffled } from '../connection/dial.ts'
-import {
-  addressFor,
-  isSameEndpoint,
-  loopbackOfSocket,
-  textOfAddress,
-} from '../connection/member-addresses.ts'
+import { isLocalAddress } from './addresses.ts'
+import { type DialOptions, type DialReport, shuffled } from './dial.ts'
+import { addressFor, isSameEndpoint, loopbackOfSocket, textOfAddress } from './member-addresses.ts'
 
 /** How many other nodes a program knows at most. */
 const OTHERS_MAX = 4
@@ -28,9 +23,8 @@ export interface OtherNodes {
   readonly tokens: ReadonlyMap<string, string>
   /**
    * Drops nodes that are no longer members, and adds new ones, without dialing them.
-   * Calls `onChange` whenever `tokens` may have changed.
    */
-  learn(status: NodeStatus, signal: AbortSignal, onChange?: () => void): Promise<void>
+  learn(status: NodeStatus, signal: AbortSignal): Promise<void>
 }
 
 /** Asks a session's node for the others. If the session ends first, the next one asks again. */
@@ -38,12 +32,11 @@ export async function discover(
   session: { status(): Promise<NodeStatus> },
   others: OtherNodes,
   signal: AbortSignal,
-  onChange: () => void,
 ): Promise<void> {
   const status = await session.status().catch((error: unknown) => {
     if (CallRefusedError.is(error) && others.tokens.size === 0) warnOfFallback('discovery', error)
   })
-  if (status) await others.learn(status, signal, onChange)
+  if (status) await others.learn(status, signal)
 }
 
 interface Discovery extends OtherNodes {
@@ -73,7 +66,7 @@ export function createOtherNodes(given: string, options: DialOptions): Discovery
   }
   return {
     tokens,
-    async learn(status, signal, onChange) {
+    async learn(status, signal) {
       const others = othersIn(status, [...tokens.keys()])
       const kept = usable().filter((one) => others.includes(one))
       // Otherwise all programs of a large cluster would keep their standby connections at its first member.
@@ -82,7 +75,6 @@ export function createOtherNodes(given: string, options: DialOptions): Discovery
       for (const known of [tokens, hasAnswered])
         for (const address of known.keys()) if (!chosen.includes(address)) known.delete(address)
       await Promise.all(chosen.map(note))
-      onChange?.()
       lastStatus = status
       if (!signal.aborted) warnIfAlone()
     },

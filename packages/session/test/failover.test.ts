@@ -70,19 +70,6 @@ describe('the session looks for another node', () => {
     expect(session.take()).toEqual(['tell leaving', 'tell refused', 'ended'])
   })
 
-  test.each([
-    ['dial', false, false],
-    ['ended', true, false],
-    ['ended', false, true],
-  ])(
-    'with `outliveMs` 0 only after a death: %s (mayBreak %s, own end %s)',
-    (step, mayBreak, isOwn) => {
-      const session = holding({ outliveMs: 0, mayBreak })
-      session.cut(1, isOwn)
-      expect(session.take().at(-1)).toBe(step)
-    },
-  )
-
   test('with pauses when each route ends at once', () => {
     const session = holding()
     let route = 1
@@ -195,25 +182,6 @@ describe('the earlier connection', () => {
         .take()
         .filter((step) => step.startsWith('1 ')),
     ).toEqual(['1 hang-up'])
-  })
-
-  test('with `outliveMs` 0 stays open until `closed`, for nodes that free at its end', () => {
-    const session = moved(0)
-    expect(session.take()).not.toContain('1 hang-up')
-    session.event(1, { kind: 'closed', reason: 'authority-lost' })
-    expect(session.take()).toEqual(['1 hang-up'])
-  })
-
-  test.each([
-    [true, ['ended']],
-    [false, []],
-  ])('ends the session with its own end, if it may break: %s', (mayBreak, ends) => {
-    const session = new LastingBench({ outliveMs: 0, mayBreak })
-    session.hold()
-    session.event(1, { kind: 'leaving', forMs: 5_000 })
-    session.replayAt(2)
-    session.cut(1)
-    expect(session.take().filter((what) => what === 'ended')).toEqual(ends)
   })
 })
 

@@ -1,0 +1,200 @@
+/** Runs a `KeepaliveSession` in the thread, for one block of one session. */
+
+import type { Instant } from '@holdfast/primitives'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
+import {
+  type KeepaliveInput,
+  type KeepaliveOutput,
+  KeepaliveSession,
+  MirrorReader,
+  type RouteState,
+  type SessionPort,
+  type SessionPortEvents,
+} from '@holdfast/session/internal'
+import { timeOfDay } from '@holdfast/transport/timers'
+import { createGuardedClock } from '../../base/guarded-clock.ts'
+import { createPortOpener, type DialOptions, dialOnce, OUTLIVE_MS, withReports } from '../dial.ts'
+import { connectionOf, type DialNext, Driver, type DriverOptions } from '../driver.ts'
+import { createOtherNodes, type OtherNodes } from '../node-discovery.ts'
+import { ThreadMemory } from './session-memory.ts'
+import {
+  type LeaseUpdate,
+  type Nodes,
+  type PublishedState,
+  RENEWALS,
+  UPDATES,
+  type Watched,
+} from './thread-messages.ts'
+
+/** Less is the jitter of two readings of the clocks. */
+const JUMP_MS_MIN = 20
+
+interface Parts {
+  readonly watched: Watched
+  readonly version: number
+  readonly memory: ThreadMemory
+  readonly others: OtherNodes | undefined
+}
+
+export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
+  renewedAt: Instant | undefined
+  readonly #machine: KeepaliveSession
+  readonly #parts: Parts
+  readonly #ending = new AbortController()
+
+  static start(
+    watched: Watched,
+    published: PublishedState,
+    nodes: Nodes,
+  ): KeepaliveDriver | undefined {
+    const { ofSession, secret, introduction, limits } = watched.request
+    const { version, shared, wall } = published
+    const now = (): Instant => watched.now()
+    // The program's thread checks the lease, so this thread does not need the boot clock.
+    const clock = createGuardedClock({
+      now,
+      readings: () => ({ monotonic: now(), uptime: now, wall: timeOfDay() }),
+    })
+    const memory = new ThreadMemory(ofSession)
+    // C2: after a take-over, no lease of the program's own route may count.
+    if (memory.isTaken) return undefined
+    const shiftMs = shared - published.now
+    const jumpMs = timeOfDay() - wall - (now() - shared)
+    const { dial, others, dialOwn } = dialsOf(nodes)
+    const port = new SidePort(dialOwn, nodes.address, published.state.opened.node)
+    const machine = new KeepaliveSession(
+      {
+        state: shifted(published.state, shiftMs),
+        lostMs: jumpMs < JUMP_MS_MIN ? 0 : jumpMs,
+        ...{ secret, introduction, limits, first: connectionOf(port), routes: memory },
+        takeOver(ledger) {
+          if (!memory.takeOver(version)) return false
+          watched.catchUp()
+          const reader = new MirrorReader()
+          if (!memory.read(watched.known.log ?? new Uint8Array(), reader)) return false
+          reader.restore(ledger, shiftMs)
+          return true
+        },
+      },
+      now(),
+    )
+    return new KeepaliveDriver(machine, { port, dial, clock }, { watched, version, memory, others })
+  }
+
+  private constructor(machine: KeepaliveSession, options: DriverOptions, parts: Parts) {
+    super(machine, options)
+    this.#machine = machine
+    this.#parts = parts
+    this.listen()
+    this.executeAll()
+  }
+
+  /** After a take-over, the program relies on this thread until its own failover. */
+  isNeeded(isBlocked: boolean): boolean {
+    const { watched, version, memory } = this.#parts
+    if (this.#ending.signal.aborted) return false
+    if (this.#machine.isTaken) return memory.isTaken
+    return isBlocked && watched.known.published?.version === version
+  }
+
+  end(kind: 'close' | 'stop'): void {
+    this.put({ kind })
+  }
+
+  protected execute(output: KeepaliveOutput): void {
+    const { watched, version, others } = this.#parts
+    if (output.kind === 'status') void others?.learn(output.status, this.#ending.signal)
+    else if (output.kind === 'news') {
+      const { port, ofSession, ofProgram } = watched.request
+      if (output.news.kind === 'answered') {
+        this.renewedAt = output.news.at
+        Atomics.add(ofProgram, RENEWALS, 1)
+      }
+      port.postMessage({ ...output.news, version } satisfies LeaseUpdate)
+      Atomics.add(ofSession, UPDATES, 1)
+    } else {
+      this.#ending.abort()
+      this.stop()
+    }
+  }
+}
+
+function shifted({ baseUntil, extension, lastGrant, ...rest }: RouteState, ms: number): RouteState {
+  return {
+    ...rest,
+    baseUntil: baseUntil + ms,
+    extension: { ...extension, at: extension.at + ms, until: extension.until + ms },
+    lastGrant: lastGrant && { ...lastGrant, at: lastGrant.at + ms },
+  }
+}
+
+interface Dials {
+  readonly dialOwn: (signal: AbortSignal) => Promise<SessionPort>
+  readonly dial: DialNext
+  readonly others: OtherNodes | undefined
+}
+
+function dialsOf({ address, given, follows, dialing }: Nodes): Dials {
+  const options = dialing as DialOptions
+  const others = follows ? createOtherNodes(given[0] ?? '', options) : undefined
+  const once = others ? withReports(dialOnce, others.onReport) : dialOnce
+  const openPort = createPortOpener(given, { ...options, patienceMs: 0 }, once)
+  const tokens = (): Map<string, string> => new Map([...(others?.tokens ?? []), ...dialing.tokens])
+  return {
+    others,
+    dialOwn: async (signal) => (await once([address], dialing, signal)).port,
+    dial: (signal, _, seeker) => openPort(signal, tokens(), undefined, true, seeker),
+  }
+}
+
+/** A second connection to the node of a route. Behind a load balancer, it dials until it has reached that node. */
+class SidePort implements SessionPort {
+  readonly outliveMs = OUTLIVE_MS
+  readonly address: string
+  readonly #dial: Dials['dialOwn']
+  readonly #node: string
+  readonly #closing = new AbortController()
+  #port: SessionPort | undefined
+  #isOpen = false
+
+  constructor(dial: Dials['dialOwn'], address: string, node: string) {
+    this.#dial = dial
+    this.address = address
+    this.#node = node
+  }
+
+  send(call: SessionCall): void {
+    if (this.#isOpen) this.#port?.send(call)
+  }
+
+  receive(events: SessionPortEvents): void {
+    const { signal } = this.#closing
+    const onEvents = (some: readonly SessionEvent[]): void => {
+      this.#isOpen ||= some.some((one) => one.kind === 'opened' && one.node === this.#node)
+      if (this.#isOpen || !some.some(({ kind }) => kind === 'opened')) events.onEvents(some)
+      else {
+        this.#hangUp()
+        this.receive(events)
+      }
+    }
+    this.#dial(signal).then(
+      (port) => {
+        this.#port = port
+        if (signal.aborted) this.#hangUp()
+        else port.receive({ ...events, onEvents })
+      },
+      (error: unknown) => signal.aborted || events.onClose(String(error)),
+    )
+  }
+
+  close(): void {
+    this.#closing.abort()
+    this.#hangUp()
+  }
+
+  /** It has no session of its own, so its `close` frees nothing. */
+  #hangUp(): void {
+    this.#port?.send({ kind: 'close', call: 0 })
+    this.#port?.close('the client needs this connection no more')
+  }
+}

@@ -1,0 +1,200 @@
+/**
+ * Keeps the session of a blocked program alive, in the keepalive thread (C9 and C10 in `moves.md`).
+ *
+ *     renew the program's route over a side connection ── its node fails ──► take over, and fail over
+ *
+ * Invariant: the ledger stays as the program has left it. The thread ignores all answers to its calls, so the program's
+ * own failover repeats the same calls, and gets their first answers.
+ */
+import { earliestOf, type Instant, type Machine, type Millis } from '@holdfast/primitives'
+import type { StandInNews } from '../contract/session-types.ts'
+import type { Ledger } from '../ledger/ledger.ts'
+import { type ClientLimits, pingInterval } from '../model/limits.ts'
+import type { NodeStatus, SessionCall, SessionEvent } from '../model/messages.ts'
+import { FailoverManager, type RouteNumbers } from './failover.ts'
+import type { RouteState } from './shared-session.ts'
+import {
+  type Connection,
+  type ConnectionInput,
+  type ConnectionOutput,
+  OWN_CALL,
+  STAND_IN_CALL,
+} from './types.ts'
+
+export interface KeepaliveOptions {
+  /** Its times are on this machine's clock. */
+  readonly state: RouteState
+  /** How far the clocks have jumped since the program gave that state. */
+  readonly lostMs: Millis
+  readonly secret: string
+  readonly introduction: SessionCall | undefined
+  readonly limits: ClientLimits
+  /** The side connection. It drops the calls before its `opened`. */
+  readonly first: Connection
+  readonly routes: RouteNumbers
+  /** Takes the session from the program, and fills the ledger. False if the program has changed since `state`. */
+  takeOver(ledger: Ledger): boolean
+}
+
+/** `close`: the program has ended the session. `stop`: it goes on by itself, or may block no longer. */
+export type KeepaliveInput = ConnectionInput | { readonly kind: 'close' | 'stop' }
+
+/** An action for the thread's driver. */
+export type KeepaliveOutput =
+  | ConnectionOutput
+  /** For the program, before any later output is carried out. */
+  | { readonly kind: 'news'; readonly news: StandInNews }
+  | { readonly kind: 'status'; readonly status: NodeStatus }
+  | { readonly kind: 'ended' }
+
+const OF_CONNECTION = [
+  'opened',
+  'attached',
+  'pong',
+  'registered',
+  'replay',
+  'resumed',
+  'leaving',
+  'closed',
+]
+
+/** The thread's state machine for one block of one session. */
+export class KeepaliveSession implements Machine<KeepaliveInput, KeepaliveOutput> {
+  isTaken = false
+  readonly #options: KeepaliveOptions
+  readonly #failover: FailoverManager
+  readonly #outputs: KeepaliveOutput[] = []
+  readonly #put = (output: KeepaliveOutput): void => void this.#outputs.push(output)
+  #pingedAt: Instant
+  #isOver = false
+
+  constructor(options: KeepaliveOptions, now: Instant) {
+    const { state, secret, limits, first, lostMs } = options
+    this.#options = options
+    this.#pingedAt = now
+    this.#failover = new FailoverManager(
+      { limits, first, offer: { secret, lasts: true }, isRelied: () => true },
+      {
+        put: this.#put,
+        emit: () => undefined,
+        handleEvent: (event, at) => this.#handleEvent(event, at),
+        ping: (at) => this.#ping(at),
+        onNews: (news) => this.#put({ kind: 'news', news }),
+        onBroken: () => this.#end(false),
+      },
+    )
+    this.#failover.resume(options.routes, options.introduction)
+    const { conn } = this.#failover
+    conn.open(state.opened, now)
+    conn.attached = state.attached
+    conn.renews = { session: state.opened.session, secret }
+    conn.timeoutMs = state.attached && this.#failover.timeoutMs
+    conn.lease.adopt(state)
+    conn.lease.age(lostMs, now)
+    // Without an answer the node is suspected, also if the dial hangs.
+    this.#ping(now)
+  }
+
+  handle(input: KeepaliveInput, now: Instant): void {
+    if (!('connection' in input) && (input.kind === 'close' || input.kind === 'stop'))
+      this.#end(input.kind === 'close' && this.isTaken)
+    else this.#take(this.#asForFailover(input as ConnectionInput), now)
+    if (this.#isOver) return
+    if (now >= this.#failover.conn.lease.sessionTimeoutAt) this.#end(false)
+    else if (now >= this.#pingAt) this.#ping(now)
+    if (this.isTaken && !this.#isOver) this.#failover.flush(now)
+  }
+
+  /** The end of the side connection is not that of the session, unless a single node has saved that. */
+  #asForFailover(input: ConnectionInput): ConnectionInput {
+    if (input.kind !== 'event') return input
+    const { connection, event } = input
+    if (event.kind === 'report' && event.status) this.#put({ kind: 'status', status: event.status })
+    const isOfSide = connection === this.#options.first.connection
+    if (event.kind === 'closed' && isOfSide && event.keptMs === undefined) {
+      this.#put({ kind: 'hang-up', connection })
+      return { kind: 'disconnected', connection, reason: event.reason }
+    }
+    const isRefusal = event.kind === 'refused' && event.call === OWN_CALL
+    return OF_CONNECTION.includes(event.kind) || isRefusal ? input : { kind: 'tick' }
+  }
+
+  #take(input: ConnectionInput, now: Instant): void {
+    if (this.isTaken || this.#isOver) this.#failover.take(input, now)
+    else if (input.kind === 'disconnected') this.#takeOver(input, now)
+    else if (input.kind === 'event' && ['leaving', 'closed'].includes(input.event.kind))
+      this.#takeOver(input, now)
+    else this.#renew(input, now)
+  }
+
+  #renew(input: ConnectionInput, now: Instant): void {
+    const { attached, lease } = this.#failover.conn
+    const event = input.kind === 'event' ? input.event : undefined
+    if (input.kind === 'clock-jumped') lease.age(input.lostMs ?? Infinity, now)
+    else if (event?.kind === 'opened') this.#handleEvent(event, now)
+    else if (event?.kind === 'pong') this.#onRenewal(event, now)
+    if (attached && now >= (lease.stalledAt ?? Infinity)) this.#takeOver({ kind: 'tick' }, now)
+  }
+
+  #takeOver(cause: ConnectionInput, now: Instant): void {
+    const { conn, ledger } = this.#failover
+    const mayMove = conn.attached !== undefined && now < conn.lease.until // C1
+    this.isTaken = mayMove && this.#options.takeOver(ledger)
+    if (this.isTaken) this.#failover.take(cause, now)
+    else if (conn.attached !== undefined || cause.kind === 'disconnected') this.#end(false)
+  }
+
+  #onRenewal(pong: Extract<SessionEvent, { readonly kind: 'pong' }>, now: Instant): void {
+    const { conn } = this.#failover
+    const at = conn.onPong(pong, now)
+    const { authorityMs, extendedMs } = pong
+    if (at === undefined || authorityMs === 0) return
+    this.#put({ kind: 'news', news: { kind: 'answered', at, authorityMs } })
+    if (extendedMs) this.#put({ kind: 'news', news: { kind: 'extended', at, forMs: extendedMs } })
+  }
+
+  #handleEvent(event: SessionEvent, now: Instant): void {
+    const { conn, ledger } = this.#failover
+    if (event.kind === 'closed') this.#end(false)
+    else if (event.kind !== 'opened') ledger.onEvent(event, now)
+    else {
+      conn.lease.dropPings()
+      conn.send({ kind: 'spare', call: OWN_CALL })
+      this.#ping(now)
+      // The program may have blocked before it has learnt of other nodes.
+      conn.send({ kind: 'query', what: 'status', call: 1 })
+    }
+  }
+
+  #ping(now: Instant): void {
+    this.#pingedAt = now
+    this.#put({ kind: 'news', news: { kind: 'asked', at: now } })
+    if (this.isTaken) this.#failover.ping(STAND_IN_CALL, now)
+    else this.#failover.conn.ping(now, STAND_IN_CALL)
+  }
+
+  get #pingAt(): Instant {
+    const { opened, lease, end } = this.#failover.conn
+    const usual = this.#pingedAt + pingInterval(opened?.leaseMs ?? Infinity, this.#options.limits)
+    return end === undefined ? Math.min(usual, lease.pingBy) : usual
+  }
+
+  /** Only `close` lets the nodes free the locks (C3). */
+  #end(close: boolean): void {
+    if (this.#isOver) return
+    this.#isOver = true
+    this.#failover.end({ close, isLoss: false })
+    this.#put({ kind: 'ended' })
+  }
+
+  drain(): readonly KeepaliveOutput[] {
+    return this.#outputs.splice(0)
+  }
+
+  deadline(): Instant | undefined {
+    if (this.#isOver) return this.#failover.deadline()
+    const { attached, lease } = this.#failover.conn
+    const due = this.isTaken ? this.#failover.deadline() : attached && lease.stalledAt
+    return earliestOf(this.#pingAt, due)
+  }
+}

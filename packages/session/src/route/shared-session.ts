@@ -1,0 +1,102 @@
+/**
+ * The program's side of a session that it shares with the keepalive thread (C9 and C10 in `moves.md`).
+ *
+ * Invariant: the ledger changes, and a call on a lock is sent, only between `enter` and `leave`. The thread takes the
+ * session over only outside of those, and then the program enters again only by a failover of its own.
+ */
+import type { Instant } from '@holdfast/primitives'
+import type { Event, Opened, StandInNews } from '../contract/session-types.ts'
+import type { Ledger } from '../ledger/ledger.ts'
+import { LedgerMirror, type MirrorLog } from '../ledger/mirror.ts'
+import type { NodeConnection } from './node-connection.ts'
+import type { SessionLease } from './session-lease.ts'
+
+/** What the thread needs to renew a route's lease, and to fail over in time. */
+export interface RouteState extends Pick<SessionLease, 'baseUntil' | 'extension' | 'lastGrant'> {
+  readonly connection: number
+  readonly opened: Opened
+  /** Absent if the session cannot fail over. */
+  readonly attached: Event<'attached'> | undefined
+}
+
+/** The memory that both threads see. Each method is one atomic step. */
+export interface SharedMemory extends MirrorLog {
+  /** False if the thread has taken the session over. Otherwise it cannot until `release`. */
+  claim(): boolean
+  release(): void
+  /** A number above that of each earlier route, whichever thread has attached it. */
+  nextRoute(): number
+  /** Claims the session, also from the thread, if no attach has followed that of this route. */
+  confirm(route: number): boolean
+  publish(state: RouteState, now: Instant): void
+  /** The leases that the thread has been granted since the last call. */
+  readNews(now: Instant): Iterable<StandInNews>
+  /** The thread must stop. */
+  halt(): void
+}
+
+export class SharedSession {
+  /** True once the program has noticed that the thread has the session, and until its next `confirm`. */
+  isTaken = false
+  readonly #memory: SharedMemory
+  readonly #mirror: LedgerMirror
+  #depth = 0
+  /** The lease expiry that the thread knows. */
+  #publishedUntil: Instant | undefined
+
+  constructor(memory: SharedMemory, ledger: Ledger) {
+    this.#memory = memory
+    this.#mirror = new LedgerMirror(ledger, memory)
+    ledger.mirror = this.#mirror
+  }
+
+  catchUp({ lease }: NodeConnection, now: Instant): void {
+    for (const update of this.#memory.readNews(now)) lease.applyUpdate(update)
+  }
+
+  /** Call `leave` afterwards in any case. */
+  enter(): boolean {
+    if (this.#depth === 0 && !this.isTaken) this.isTaken = !this.#memory.claim()
+    this.#depth += 1
+    return !this.isTaken
+  }
+
+  leave(conn: NodeConnection, now: Instant): void {
+    this.#depth -= 1
+    if (this.#depth > 0 || this.isTaken) return
+    this.#mirror.compact()
+    const { opened, attached, params, lease } = conn
+    const { baseUntil, extension, lastGrant } = lease
+    if (opened !== undefined && baseUntil + lease.until !== this.#publishedUntil) {
+      this.#publishedUntil = baseUntil + lease.until
+      const { connection } = params
+      this.#memory.publish({ connection, opened, attached, baseUntil, extension, lastGrant }, now)
+    }
+    this.#memory.release()
+  }
+
+  nextRoute(): number {
+    this.#publishedUntil = undefined
+    return this.#memory.nextRoute()
+  }
+
+  /** Call this between `enter` and `leave`. */
+  confirm(route: number): boolean {
+    if (!this.#memory.confirm(route)) return false
+    if (this.isTaken) this.#mirror.rewrite()
+    this.isTaken = false
+    this.#publishedUntil = undefined
+    return true
+  }
+
+  /** For the first time, the log gets what the ledger has. */
+  begin(conn: NodeConnection, now: Instant): void {
+    this.enter()
+    this.#mirror.rewrite()
+    this.leave(conn, now)
+  }
+
+  halt(): void {
+    this.#memory.halt()
+  }
+}

@@ -3,6 +3,7 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { chownSync, readFileSync, utimesSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
+import { setTimeout } from 'node:timers/promises'
 import getPort from 'get-port'
 import { expect, onTestFinished, test } from 'vitest'
 import { SOURCE, watch } from '../support/running.ts'
@@ -42,12 +43,10 @@ test('a signal in closeOn lets the node leave in order, and then ends the proces
   expect(JSON.parse(record).view.members).toEqual([])
 })
 
-test.for([
-  { thread: true, next: 'SIGHUP', ends: true },
-  { thread: false, next: 'SIGHUP', ends: true },
-  { thread: true, next: 'SIGTERM', ends: false },
-] as const)('closeOn waits for work, until a second signal: %o', async ({ thread, next, ends }) => {
-  const { start } = programOf(`
+test.for([true, false])(
+  'closeOn waits for work through two signals, thread: %s',
+  async (thread) => {
+    const { start } = programOf(`
     import { once } from 'node:events'
     import { embed } from 'holdfast/node'
     import { leaderElection } from 'holdfast/recipes'
@@ -64,14 +63,17 @@ test.for([
       await dev.request('nested', () => undefined)
     })
     console.log('done')`)
-  const program = start({})
-  await program.said('leads')
-  program.child.kill('SIGTERM')
-  await program.said('stops')
-  program.child.kill(next)
-  expect(await program.ended).toMatchObject({ signal: 'SIGTERM' })
-  expect(program.stdout().includes('done')).toBe(ends)
-})
+    const program = start({})
+    await program.said('leads')
+    program.child.kill('SIGTERM')
+    await program.said('stops')
+    program.child.kill('SIGTERM')
+    await setTimeout(200)
+    program.child.kill('SIGHUP')
+    expect(await program.ended).toMatchObject({ signal: 'SIGTERM' })
+    expect(program.stdout()).toContain('done')
+  },
+)
 
 const UNSHARE = ['--map-current-user', '--keep-caps', '--net', '--pid', '--kill-child']
 const withNamespaces = test.runIf(spawnSync('unshare', [...UNSHARE, 'ip', 'link']).status === 0)

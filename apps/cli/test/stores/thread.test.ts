@@ -21,7 +21,7 @@ const HEAD = `
 async function blockTwoOfThree(store: string) {
   const { cwd, start } = programOf(`${HEAD}
     const { NAME: name } = process.env
-    const connect = name === 'patient' ? { mayBlockMs: 600_000 } : {}
+    const connect = name === 'hasty' ? { mayBlockMs: 1_000 } : {}
     const onEvent = ({ kind }) => /restarting|no-thread/.test(kind) && console.log(kind)
     const cluster = await embed({ store: ${store}, ...usual, name, connect, onEvent })
     const space = cluster.lockspace('shop')

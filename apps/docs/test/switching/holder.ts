@@ -12,8 +12,9 @@ const ours = () => import('../../examples/switching/any-lock.ts')
 const kinds: Record<string, () => Promise<unknown>> = {
   holdfast: async () => (await (await ours()).setUp(place)).orders.acquire('plain'),
   async mayBlockMs() {
-    const cluster = await (await ours()).connectToCompute(place)
-    return await cluster.lockspace('orders').acquire('patient')
+    const { connect } = await import('holdfast')
+    const cluster = await connect(place, { mayBlockMs: 1_000 })
+    return await cluster.lockspace('orders').acquire('bounded')
   },
   async redlock() {
     const { setUp } = await import('../../examples/switching/redlock.ts')

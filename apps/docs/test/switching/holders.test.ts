@@ -28,11 +28,11 @@ async function kill(holder: Program): Promise<void> {
   await holder.ended
 }
 
-/** Blocks a program of Holdfast until it has lost its lock. A holder that was started before has then blocked for longer. */
+/** Blocks a program past its `mayBlockMs`. A holder that was started before has then blocked for longer. */
 async function outlastHoldfast(): Promise<void> {
   const room = await openRoom()
-  await startHolder('holdfast', room.node.address)
-  await room.others.request('plain', nothing)
+  await startHolder('mayBlockMs', room.node.address)
+  await room.others.request('bounded', nothing)
 }
 
 /** A folder to lock. */
@@ -42,17 +42,14 @@ function makePath(): string {
   return mkdtempSync(join(folder, 'data-'))
 }
 
-onDemand(
-  'with `mayBlockMs` a lock stays while its program blocks, and ends with a kill',
-  async () => {
-    const room = await openRoom()
-    const holder = await startHolder('mayBlockMs', room.node.address)
-    await outlastHoldfast()
-    expect(await room.isFree('patient')).toBe(false)
-    await kill(holder)
-    await room.others.request('patient', { timeoutMs: 30_000 }, nothing)
-  },
-)
+onDemand('a lock stays while its program blocks, and ends with a kill', async () => {
+  const room = await openRoom()
+  const holder = await startHolder('holdfast', room.node.address)
+  await outlastHoldfast()
+  expect(await room.isFree('plain')).toBe(false)
+  await kill(holder)
+  await room.others.request('plain', { timeoutMs: 30_000 }, nothing)
+})
 
 onDemand('a redlock stays while its program blocks, and after a kill', async (context) => {
   needRedis(context)

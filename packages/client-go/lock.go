@@ -238,7 +238,7 @@ func (l *Lock) drop(why error) {
 	}
 	if l.gone == ErrUnlocked {
 		delete(l.conn.work, l)
-	} else if l.granted && l.gone == nil {
+	} else if l.granted && l.gone == nil && l.conn.ended == nil {
 		l.conn.work[l] = math.MaxInt64 // Without a Work, the unlock shows that the work has ended.
 	}
 	l.limitWork(workPatience)

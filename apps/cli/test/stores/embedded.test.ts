@@ -16,7 +16,9 @@ const HOLDER = `
   const slow = { timing: 'wan', outageMs: 3_600_000, aloneMs: 3_600_000, quickStart: true }
   const own = JSON.parse(process.env.OPTIONS ?? '{}')
   const cluster = await embed({ store: sqlite('holdfast.db'), listen: { port: 0 }, ...slow, ...own })
-  console.log('has', String((await cluster.lockspace('dev').acquire('it')).token))
+  const lock = await cluster.lockspace('dev').acquire('it')
+  lock.signal.addEventListener('abort', () => lock.unlock().catch(String))
+  console.log('has', String(lock.token))
   console.log('handlers', process.listenerCount('SIGTERM'))`
 
 test('under node --watch each start has its lock, although the outage time is an hour', async () => {

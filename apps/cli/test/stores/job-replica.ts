@@ -15,6 +15,8 @@ const cluster = await embed({
   listen: { port: 0 },
   quickStart: true,
   closeOn: ['SIGTERM'],
+  // Its locks and hanging jobs never end.
+  drainMs: 0,
   ...JSON.parse(given),
 })
 const space = cluster.lockspace('jobs')

@@ -22,6 +22,10 @@ function randomId(): string {
   return randomBytes(16).toString('base64url')
 }
 
+export function newReservationId(): string {
+  return reservationPrefix + randomId()
+}
+
 /** Runs the steps with a signal that also aborts at the timeout. */
 export async function withinLimits<Result>(
   lock: LockRecord,
@@ -40,8 +44,8 @@ export async function reserve(
   lock: LockRecord,
   terms: { readonly forMs: Millis; readonly isMarker: boolean },
   signal: AbortSignal,
+  id: string = newReservationId(),
 ): Promise<string | undefined> {
-  const id = reservationPrefix + randomId()
   const call = {
     kind: 'reserve',
     space: lock.resource.space,
@@ -85,12 +89,10 @@ export async function probeCommit(
   space: string,
   signal: AbortSignal,
 ): Promise<void> {
-  await unreserve(session, space, reservationPrefix + randomId(), signal).catch(
-    (error: unknown) => {
-      // The caller's next step reports missing rights.
-      if (!CallRefusedError.is(error)) throw error
-    },
-  )
+  await unreserve(session, space, newReservationId(), signal).catch((error: unknown) => {
+    // The caller's next step reports missing rights.
+    if (!CallRefusedError.is(error)) throw error
+  })
 }
 
 async function succeeds(ask: () => Promise<Answer>, signal?: AbortSignal): Promise<boolean> {

@@ -35,12 +35,21 @@ export type { StoreTiming } from './model/store-timing.ts'
 export type { TableOperation, TableRow, TableSupport, WriteLimit } from './model/table.ts'
 export { extensionMs, outlastMs } from './model/timing.ts'
 export { driftUpgradeCommand, nameTiming, TIMINGS } from './model/timing-profiles.ts'
-export type { Ghost, ProcessId, StoreTerms, ViewMember, ViewNote, ViewVoter } from './model/view.ts'
+export type {
+  FormerVoters,
+  Ghost,
+  ProcessId,
+  StoreTerms,
+  ViewMember,
+  ViewNote,
+  ViewVoter,
+} from './model/view.ts'
 export { isNewcomer } from './model/view.ts'
 export type { Call, Calls, Directory, Host, Steps, StoredText } from './register/io.ts'
 export { RegisterCore } from './register/register.ts'
 export { StoredJournal } from './register/stored-journal.ts'
 export { waitOutMs } from './rules/agreed-timing.ts'
 export type { StoreStatus } from './rules/agreement.ts'
+export { isUpgraded } from './rules/protocol.ts'
 export type { QuorumReport, VoterStatus } from './rules/quorum-report.ts'
 export type { MemberStatus, Seat } from './rules/status.ts'

@@ -120,9 +120,9 @@ const templates: TemplatesByKind = {
   'attachment-failed': warn(
     ({ reason }) => `cannot read or write the table of tickets and markers in its store: ${reason}`,
   ),
-  'reservations-volatile': warn(
-    ({ all, volatile }) =>
-      `has no room in its store for ${volatile} of ${all} tickets and runOnce markers, so these and further ones are lost if all nodes stop: restart one node at a time, and shorten the backlog or use PostgreSQL, etcd or SQLite`,
+  'awaiting-voters': warn(
+    ({ voters }) =>
+      `grants nothing until it has read the tickets, markers and persistent locks from the disks of enough voters, and has no answer from ${voters.join(', ') || 'former ones'}: start them, or if their disks are lost, run holdfast force-new-cluster`,
   ),
   'record-put-back': warn(() => 'has put the record back, which the store had lost'),
   'store-found': info(({ store }) => `keeps its record in ${store}`),

@@ -179,7 +179,7 @@ const TROUBLES: readonly string[] = [
   'record-put-back',
   'store-unsafe',
   'attachment-failed',
-  'reservations-volatile',
+  'awaiting-voters',
   'refused',
   'restarting',
   'store-away',

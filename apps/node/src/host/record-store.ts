@@ -2,7 +2,9 @@ import { join } from 'node:path'
 import { createFileStore, StoreError } from '@holdfast/driver'
 import type { FileStore } from '@holdfast/driver/internal'
 import { formatRefusal } from '@holdfast/membership/internal'
-import { NodeError } from '../options/errors.ts'
+import type { StoredLog } from '../machine/index.ts'
+import { messageOf, NodeError } from '../options/errors.ts'
+import { LogFile } from './log-file.ts'
 
 /** The node's durable record, shared by all its incarnations in this process. */
 export interface RecordStore {
@@ -10,20 +12,20 @@ export interface RecordStore {
   readonly value: unknown
   /** The damage that was repaired when the record was read. */
   readonly notice: string | undefined
-  /** Resolves when the value is on the disk. */
+  /** Resolves when the value is on the disk, except for its field `reservations`. */
   write(value: unknown): Promise<void>
+  /** Resolves when that field is on the disk. It has a file of its own, to which a change is appended. */
+  writeLog(value: unknown): Promise<void>
   close(): Promise<void>
 }
 
 /** Opens the record. Without a data directory it is kept in memory only. Rejects with `NodeError`. */
 export async function openRecordStore(dataDir: string | undefined): Promise<RecordStore> {
-  if (dataDir === undefined) return createRecordStore(undefined)
+  if (dataDir === undefined) return createRecordStore()
   try {
-    const files = await createFileStore({
-      directory: join(dataDir, 'record'),
-      refusal: formatRefusal,
-    })
-    if (files.loaded.kind !== 'torn') return createRecordStore(files)
+    const directory = join(dataDir, 'record')
+    const files = await createFileStore({ directory, refusal: formatRefusal })
+    if (files.loaded.kind !== 'torn') return await withLog(files, directory)
     await files.close()
     const advice = 'start with another, empty folder: the node then joins as one that lost its disk'
     throw new NodeError(`${dataDir}: ${files.loaded.reason}; ${advice}`, { code: 'store-unusable' })
@@ -34,18 +36,39 @@ export async function openRecordStore(dataDir: string | undefined): Promise<Reco
   }
 }
 
-function createRecordStore(files: FileStore | undefined): RecordStore {
+async function withLog(files: FileStore, directory: string): Promise<RecordStore> {
+  const logFile = new LogFile(directory)
+  try {
+    return createRecordStore(files, logFile, await logFile.read())
+  } catch (cause) {
+    await files.close()
+    throw new NodeError(`${directory}: ${messageOf(cause)}`, { code: 'store-unusable', cause })
+  }
+}
+
+type WithLog = { readonly reservations?: StoredLog }
+
+function createRecordStore(files?: FileStore, logFile?: LogFile, found?: StoredLog): RecordStore {
   const loaded = files?.loaded
-  let value = loaded?.kind === 'ok' ? loaded.value : undefined
+  let [record, log] = [loaded?.kind === 'ok' ? loaded.value : undefined, found]
   return {
     get value(): unknown {
-      return value
+      return record && log ? { ...record, reservations: log } : record
     },
     notice: loaded?.kind === 'ok' ? loaded.notice : undefined,
     async write(given) {
-      await files?.write(given)
-      value = given
+      const { reservations: _, ...rest } = given as WithLog
+      await files?.write(rest)
+      record = rest
     },
-    close: async () => files?.close(),
+    async writeLog(given) {
+      const { reservations } = given as Required<WithLog>
+      await logFile?.write(reservations)
+      log = reservations
+    },
+    async close() {
+      await logFile?.close()
+      await files?.close()
+    },
   }
 }

@@ -187,12 +187,7 @@ const gauges: readonly Family[] = [
   {
     name: 'reservations',
     help: 'Tickets and runOnce markers of the whole cluster',
-    read: ({ machine }) => [[machine.reservationCounts?.().all ?? 0]],
-  },
-  {
-    name: 'reservations_volatile',
-    help: 'Tickets and runOnce markers that the store has no room for; a stop of all nodes loses them',
-    read: ({ machine }) => [[machine.reservationCounts?.().volatile ?? 0]],
+    read: ({ machine }) => [[machine.reservationCount]],
   },
   {
     name: 'recovery_seconds',

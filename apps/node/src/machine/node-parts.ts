@@ -16,6 +16,7 @@ import {
 import { AdminCommands } from './operators/admin-commands.ts'
 import { AdminHandler } from './operators/admin-handler.ts'
 import { createOutbox, type Outbox } from './peers/outbox.ts'
+import { VoterLog } from './reservations/log/voter-log.ts'
 import { takeReservationCall } from './reservations/reservation-calls.ts'
 import { Restart } from './restart/restart.ts'
 import { SavedRecord } from './restart/saved-record.ts'
@@ -33,6 +34,7 @@ export class NodeParts {
   readonly membership: Membership
   readonly adminCommands: AdminCommands
   readonly routes: Routes
+  readonly log: VoterLog
   readonly locks: LockLayer
   readonly engine: LockEngine
   readonly sessionManager: SessionManager
@@ -55,6 +57,13 @@ export class NodeParts {
     this.adminCommands = new AdminCommands(this.membership, this.outbox)
     this.routes = this.#createRoutes()
     this.routes.registry.wasClean = options.quickStart === true && record.isClean
+    this.log = new VoterLog({
+      self: options.membership.self,
+      membership: this.membership,
+      outbox: this.outbox,
+      disk: record,
+      saved: () => record.carried.reservations,
+    })
     this.locks = this.#createLockLayer(options)
     this.engine = this.locks.engine
     const keptMs = keptMsOf(options)
@@ -184,6 +193,7 @@ export class NodeParts {
         membership: this.membership,
         outbox: this.outbox,
         routes: this.routes,
+        log: this.log,
         isActing: () => this.isActing && this.restart.saving.phase !== 'writing',
         giveCall: (now) => this.#giveCall(now),
         handleAdminMessage: (from, message, now) => this.operators.rpc.receive(from, message, now),

@@ -330,9 +330,10 @@ export class RunningIncarnation {
     })
   }
 
-  async #store({ write, record, hasSaved }: Extract<NodeOutput, { kind: 'store' }>): Promise<void> {
+  async #store(output: Extract<NodeOutput, { kind: 'store' }>): Promise<void> {
+    const { write, record, hasSaved, isLog } = output
     try {
-      await this.#parts.store.write(record)
+      await this.#parts.store[isLog ? 'writeLog' : 'write'](record)
       if (hasSaved !== undefined) await setRestartFile(this.#parts.listened, hasSaved)
       this.put({ kind: 'stored', write, timeOfDay: timeOfDay() })
     } catch (error) {

@@ -116,7 +116,7 @@ test('a persistent lock that its program has unlocked does not come back', () =>
   expect(leftAfterCrash(cluster)).toEqual(['job/ran', 'orphan', 'ticket'])
 })
 
-test('a node that cannot remove a ticket from its disk halts, and does not answer', () => {
+test('a node that cannot remove an orphan from its disk halts, and does not answer', () => {
   const { cluster } = saved()
   restart(cluster)
   recover(cluster)
@@ -131,7 +131,7 @@ test('a node that cannot remove a ticket from its disk halts, and does not answe
   ])
 })
 
-test('a session ends with the lease of its node, while the disk still removes a ticket', () => {
+test('a session ends with the lease of its node, while the disk still removes an orphan', () => {
   const { cluster } = saved()
   restart(cluster)
   recover(cluster)
@@ -145,11 +145,11 @@ test('a session ends with the lease of its node, while the disk still removes a 
   expect(cluster.completion('n1', session, call)).toBeUndefined()
 })
 
-test('a second node joins a node that has restored tickets, and those leave the disk', () => {
+test('a second node joins a node that has restored tickets, and the saved state leaves the disk', () => {
   const { cluster } = saved()
   restart(cluster)
   recover(cluster)
   cluster.start('n2')
-  cluster.runUntil(() => cluster.machine('n2').reservationCounts().all === 2)
+  cluster.runUntil(() => cluster.machine('n2').reservationCount === 2)
   expect(cluster.records.get('n1')).not.toHaveProperty('saved')
 })

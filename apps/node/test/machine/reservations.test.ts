@@ -12,7 +12,8 @@ function setUp() {
   })
   const view = { members: [{ id: 1 }, { id: 2 }], store: {} }
   const primary = new Primary(view, replica, (change, now) => replica.apply(change, now))
-  const serve = (request) => primary.serve(request, (outcome) => answers.push(outcome), 0)
+  const serve = (request) =>
+    primary.serve(request, Number.POSITIVE_INFINITY, (outcome) => answers.push(outcome), 0)
   const ack = (from, stored = replica.serial) =>
     primary.onAck(from, { applied: replica.serial, stored }, 0)
   const settle = () => [1, 2, 1, 2].map((from) => ack(from))
@@ -49,12 +50,12 @@ test('only the first nonce wins, also when repeated, and a late put revives noth
 })
 
 test('a lockspace that has used its room leaves room for its markers, and for 25,000 of another', () => {
-  const [quota, view] = [new Quota(), { members: [{ speaks: 3 }], store: {} }]
+  const quota = new Quota()
   const fill = (space, mayReappear, length) => {
     const text = JSON.stringify({ space, name: 'n'.repeat(length), mode: 'EX' })
     const item = { id: 'i'.repeat(24), text, forMs: 600_000, mayReappear }
     let count = 0
-    for (; quota.admit(item, view, Number.POSITIVE_INFINITY); count += 1) quota.count(item, 1)
+    for (; quota.admits(item, Number.POSITIVE_INFINITY); count += 1) quota.count(item, 1)
     return count
   }
   expect(fill('a"', false, 255)).toBeGreaterThan(25_000)

@@ -4,14 +4,11 @@ import { randomUUID } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { handOver, json, OrphanNotFoundError, redeem } from '@holdfast/client'
+import { handOver, json, LockRefusedError, OrphanNotFoundError, redeem } from '@holdfast/client'
 import { runOnce } from '@holdfast/client/recipes'
 import { testCluster } from '@holdfast/client/testing'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { openRecordStore } from '../../src/host/record-store.ts'
 import { createNode } from '../../src/index.ts'
-import { VolatileWarning } from '../../src/machine/reservations/volatile-warning.ts'
-import { thoseThatFit } from '../../src/machine/restart/saved-reservations.ts'
 import { nodes, token, useNodes } from '../support/busy-programs.ts'
 import { patient } from '../support/memory-nodes.ts'
 
@@ -23,10 +20,10 @@ const http = { port: 0 }
 const LONG = { withinMs: 3_600_000 }
 const NIGHTLY = { atLeastMs: 3_600_000, returnEarly: true }
 
-async function inBatches(count, step) {
+async function inBatches(all, step) {
   const results = []
-  while (results.length < count) {
-    const length = Math.min(100, count - results.length)
+  while (results.length < all) {
+    const length = Math.min(100, all - results.length)
     results.push(
       ...(await Promise.all(Array.from({ length }, (_, at) => step(results.length + at)))),
     )
@@ -46,11 +43,10 @@ async function fill(node) {
   return tickets
 }
 
-async function gauges(node) {
+async function count(node) {
   const headers = { authorization: `Bearer ${token}` }
   const text = await (await fetch(`${node.httpAddress}/metrics`, { headers })).text()
-  const read = (name) => Number(new RegExp(`^holdfast_${name} (.*)`, 'm').exec(text)[1])
-  return { all: read('reservations'), volatile: read('reservations_volatile') }
+  return Number(/^holdfast_reservations (.*)/m.exec(text)[1])
 }
 
 /** Uses up the last ticket. */
@@ -59,7 +55,7 @@ async function expectAll(node, tickets) {
   const space = cluster.lockspace('s')
   await (await redeem(space, tickets.at(-1))).unlock()
   expect(await runOnce(space, `j${MARKERS - 1}`, NIGHTLY, String)).toBe(false)
-  expect((await gauges(node)).all).toBe(ALL - 1)
+  expect(await count(node)).toBe(ALL - 1)
 }
 
 async function start(options) {
@@ -96,28 +92,25 @@ function storeWithoutRows() {
   }
 }
 
-test('a store without rows keeps what fits, and the members keep the rest', async () => {
-  const [store, events] = [storeWithoutRows(), []]
-  const [first, second] = [await start({ store }), await start({ store })]
-  const third = await start({ store, onEvent: ({ kind }) => events.push(kind) })
-  const tickets = await fill(first)
-  await first.close()
-  await expectAll(third, tickets)
-  const { all, volatile } = await gauges(third)
-  expect(events.filter((kind) => kind === 'reservations-volatile')).toHaveLength(1)
-  await Promise.all([second, third].map(stop))
+test('a full store refuses a ticket, the giver keeps its lock, and no other ticket is lost', async () => {
+  const store = storeWithoutRows()
+  const all = [await start({ store }), await start({ store })]
+  const cluster = await all[1].connect()
+  const space = cluster.lockspace('s')
+  const ends = await inBatches(2_500, async (at) => {
+    const lock = await space.acquire(`t${at}`)
+    return await handOver(lock, LONG).catch((error) => ({ error, lock }))
+  })
+  const tickets = ends.filter((end) => typeof end === 'string')
+  expect(tickets.length).toBeGreaterThan(1_500)
+  expect(ends.at(-1)).toMatchObject({ error: expect.any(LockRefusedError), lock: { held: true } })
+  expect(await runOnce(space, 'job', NIGHTLY, String)).toBe(true)
+  await Promise.all(all.map((node) => node.close()))
+  await cluster.close()
   const next = await start({ store })
-  expect(await gauges(next)).toEqual({ all: all - volatile, volatile: 0 })
-  expect(all - volatile).toBeGreaterThan(1_700)
-  await using cluster = await next.connect()
-  await redeem(cluster.lockspace('s'), tickets[0])
-})
-
-test('the warning comes once for each overflow, and at most every ten minutes', () => {
-  const warning = new VolatileWarning()
-  const minutes = [0, 1, 2, 3, 11, 30]
-  const due = [0, 5, 0, 5, 5, 9].map((count, at) => warning.isDue(count, minutes[at] * 60_000))
-  expect(due).toEqual([false, true, false, false, true, false])
+  expect(await count(next)).toBe(tickets.length + 1)
+  await using later = await next.connect()
+  await redeem(later.lockspace('s'), tickets.at(-1))
 })
 
 describe('voters', () => {
@@ -136,7 +129,7 @@ describe('voters', () => {
     await expectAll(other, tickets)
     await using cluster = await other.connect()
     await cluster.lockspace('s').purge()
-    await expect.poll(() => gauges(other)).toEqual({ all: MARKERS, volatile: 0 })
+    await expect.poll(() => count(other)).toBe(MARKERS)
   })
 })
 
@@ -147,11 +140,11 @@ describe('a single node', () => {
     return { name: 'n1', dataDir }
   }
 
-  test('keeps all through a restart, and a crash revives none', async () => {
+  test('keeps all through a crash, and the next one revives none', async () => {
     const options = await onDisk()
     const first = await start(options)
     const tickets = await fill(first)
-    await stop(first)
+    await first.close()
     const second = await start(options)
     await expectAll(second, tickets)
     await second.close()
@@ -161,7 +154,7 @@ describe('a single node', () => {
     )
   })
 
-  test('keeps a ticket through a downtime beyond its TTL, but not its value', async () => {
+  test('keeps a ticket through a downtime beyond its TTL, with its value', async () => {
     const options = { ...(await onDisk()), limits: { restartMs: 100 } }
     const first = await start(options)
     const web = await first.connect()
@@ -173,7 +166,7 @@ describe('a single node', () => {
     await new Promise((resolve) => setTimeout(resolve, 8_000))
     await using cluster = await (await start(options)).connect()
     const taken = await redeem(cluster.lockspace('s'), ticket, { useValue: true })
-    expect(taken.read(json()).state).not.toBe('valid')
+    expect(taken.read(json())).toMatchObject({ state: 'valid', value: 'begun' })
   })
 
   test.each([
@@ -189,18 +182,6 @@ describe('a single node', () => {
     await handOver(await space.acquire('a'), { withinMs: 50 })
     await space.acquire('a')
   })
-
-  test.each([1, 255])(
-    'saves no more than its file takes, with names of %d bytes',
-    async (length) => {
-      const item = { id: randomUUID(), text: 'ü'.repeat(length), forMs: 1, mayReappear: false }
-      const rest = { values: Array(20_000).fill({ name: item.text, bytes: new Uint8Array(64) }) }
-      const reservations = thoseThatFit(Array(100_000).fill(item), rest)
-      expect(reservations.length).toBeGreaterThan(4_000)
-      const file = await openRecordStore((await onDisk()).dataDir)
-      await file.write({ ...rest, reservations }).finally(file.close)
-    },
-  )
 
   test('does not save a restored ticket again once it is redeemed', async () => {
     const options = await onDisk()

@@ -104,8 +104,9 @@ export function successorOf(view: View, { clusterId, voters, founded }: Successo
   // a cluster with lower tokens.
   const era = Math.max(view.founded + view.epoch + 1, founded)
   const members = view.members.map(({ node, incarnation }) => ({ node, incarnation }))
+  const { formerVoters: _, ...kept } = view
   return {
-    ...view,
+    ...kept,
     clusterId,
     epoch,
     founded: Math.max(0, era - epoch),

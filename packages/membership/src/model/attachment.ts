@@ -60,14 +60,12 @@ export interface AttachmentSource extends AttachmentVersion {
 
 /** A member's access to the attachment in its store. */
 export interface AttachmentPort {
-  /** The version in the last acknowledged write of this process. */
+  /** The version in the last acknowledged write of this process, if that had room for all items. */
   stored(): AttachmentVersion | undefined
   /** Call this after each change of the source. The leader writes it at once. Without `changes`, any item may differ. */
   update(source: AttachmentSource, now: Instant, changes?: readonly AttachmentChange[]): void
-  /** How many bytes of items, as JSON, the store takes. Default: any number. */
-  capacity?(): number
-  /** How many items the last write of this process has left out for lack of room. */
-  omitted?(): number
+  /** How many bytes of items, as JSON, the store takes from this process. `undefined`: any number. */
+  capacity?(): number | undefined
   /** The items in a record of that view or a later one, with the TTL that is left now. `undefined` until such a record has been read. */
   load(epoch: Epoch, now: Instant): readonly AttachedItem[] | undefined
 }

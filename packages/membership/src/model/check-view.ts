@@ -15,6 +15,7 @@ import {
 import type { Ballot } from './ballot.ts'
 import {
   ADDRESS_LENGTH_MAX,
+  FORMER_VOTERS_MAX,
   FOUNDED_MAX,
   GHOSTS_MAX,
   MEMBERS_MAX,
@@ -34,6 +35,7 @@ import { checkStoreTiming } from './store-timing.ts'
 import { checkTiming, DURATION_MAX, type MembershipTiming, RHO_MAX } from './timing.ts'
 import type {
   FormerTiming,
+  FormerVoters,
   Ghost,
   StoreTerms,
   View,
@@ -159,6 +161,11 @@ function isListOfNodes<Item extends { readonly node: string }>(
   )
 }
 
+const isFormerVoters = hasShape<FormerVoters>(
+  { epoch: isEpoch, voters: isListOfNodes(isVoter, VOTERS_MAX) },
+  { tieBreaker: isNodeName },
+)
+
 /** True when every note is from a view after `lastActive`, and the oldest comes first. */
 function hasItsNotes({ epoch, lastActive, notes }: View): boolean {
   let least = lastActive + 1
@@ -192,6 +199,7 @@ export const isView: Check<View> = refine(
       votersMax: isCount(VOTERS_MAX),
       tieBreaker: isNodeName,
       former: isFormer,
+      formerVoters: isListOf(isFormerVoters, FORMER_VOTERS_MAX),
       store: isStoreTerms,
     },
   ),

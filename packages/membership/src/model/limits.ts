@@ -39,3 +39,6 @@ export const LATENESS_MAX = 8
 export const ROUND_MAX: number = 2 ** 48
 /** The largest `founded`. At eight units per second from 2026 on, it is reached in 2094. */
 export const FOUNDED_MAX: number = 2 ** 34
+
+/** How many former sets of voters a view lists. */
+export const FORMER_VOTERS_MAX = 5

@@ -45,6 +45,9 @@ export interface ViewVoter {
   readonly address: string
 }
 
+/** The voters of an earlier view, which was the last to have them. */
+export type FormerVoters = Pick<View, 'epoch' | 'voters' | 'tieBreaker'>
+
 /** A process that was evicted since the last active view, and may still have a lease. */
 export interface Ghost {
   readonly node: NodeName
@@ -107,6 +110,11 @@ export interface View {
   readonly members: readonly ViewMember[]
   /** Empty when a store decides the views. */
   readonly voters: readonly ViewVoter[]
+  /**
+   * The voters before the last changes, newest first. Data of the layer above may not have left their disks yet. An
+   * entry without voters stands for all older ones.
+   */
+  readonly formerVoters?: readonly FormerVoters[]
   /** Present when a store decides the views. */
   readonly store?: StoreTerms
   /** How many voters the cluster chooses at most. Absent: `VOTERS_DEFAULT`. */

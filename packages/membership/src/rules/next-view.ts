@@ -1,6 +1,12 @@
 /** Builds the next view from pending evictions, joins, leaves, admin commands and notes. */
 import type { NodeName } from '@holdfast/primitives'
-import { GHOSTS_MAX, MEMBERS_MAX, NAMES_MAX, REASON_LENGTH_MAX } from '../model/limits.ts'
+import {
+  FORMER_VOTERS_MAX,
+  GHOSTS_MAX,
+  MEMBERS_MAX,
+  NAMES_MAX,
+  REASON_LENGTH_MAX,
+} from '../model/limits.ts'
 import {
   BOOTSTRAP_NODE_ID,
   byNode,
@@ -18,7 +24,7 @@ import { nextTiming } from './agreed-timing.ts'
 import { yieldsToRecovery } from './back-off.ts'
 import { foundedAfter } from './era.ts'
 import { bringsNotes, isTimeForNotes, notesAfter } from './notes.ts'
-import { inSharedProtocol, inSpokenProtocol } from './protocol.ts'
+import { inNextProtocol, isUpgraded } from './protocol.ts'
 import type { State } from './state.ts'
 import type { PendingJoin } from './state-parts.ts'
 
@@ -67,16 +73,24 @@ export function nextView(state: State, base: View, change: Change): View | undef
     replaces: base.replaces,
     reason: '',
   }
-  const view = inSpokenProtocol(
-    state,
-    mayChangeVoters ? inSharedProtocol(applyCommands(state, base, plain, reasons), reasons) : plain,
-  )
+  const ordered = mayChangeVoters ? applyCommands(state, base, plain, reasons) : plain
+  const view = withFormerVoters(base, inNextProtocol(state, ordered, mayChangeVoters, reasons))
   if (!isSameElectorate(base, view)) reasons.push('voters changed')
   if (reasons.length === 0 && bringsNotes(view) && isTimeForNotes(state, base))
     reasons.push('notes')
   if (isActive) addNewcomers(base, reasons)
   if (reasons.length === 0) return undefined
   return { ...view, reason: reasons.join('; ').slice(0, REASON_LENGTH_MAX) }
+}
+
+function withFormerVoters(base: View, next: View): View {
+  const { epoch, voters, tieBreaker, formerVoters = [] } = base
+  const isChange = isUpgraded(base) && !isSameElectorate(base, next)
+  const changed = isChange ? [{ epoch, voters, ...(tieBreaker && { tieBreaker }) }] : []
+  const all = [...changed, ...formerVoters]
+    .slice(0, FORMER_VOTERS_MAX)
+    .map((one, at) => (at === FORMER_VOTERS_MAX - 1 ? { epoch: one.epoch, voters: [] } : one))
+  return all.length > 0 ? { ...next, formerVoters: all } : next
 }
 
 /**

@@ -17,7 +17,12 @@ import { halt, type State } from './state.ts'
  * New fields and new kinds of messages need no new version if older releases may ignore them. A new version
  * is needed where an older release would do harm by ignoring them.
  */
-const PROTOCOLS: Protocols = { oldest: 2, newest: 3 }
+const PROTOCOLS: Protocols = { oldest: 2, newest: 4 }
+
+/** True when no process of 0.4.0 is a member, or can become one. */
+export function isUpgraded({ protocol }: Pick<View, 'protocol'>): boolean {
+  return protocol >= 4
+}
 
 /**
  * This version adds only the session timeout. It is the exception: a view names it only while a lease may rest on a
@@ -80,8 +85,19 @@ export function inSharedProtocol(view: View, reasons: string[]): View {
   return { ...view, protocol }
 }
 
+/** After a stop of all nodes, the first view already has the version of their release, and so its guarantees. */
+export function inNextProtocol(
+  state: State,
+  view: View,
+  isSettled: boolean,
+  reasons: string[],
+): View {
+  const mayRise = isSettled || view.members.every(({ joined }) => joined === view.epoch)
+  return inSpokenProtocol(state, mayRise ? inSharedProtocol(view, reasons) : view)
+}
+
 /** Lets a fully stopped cluster restart on a release that no longer speaks its protocol version. */
-export function inSpokenProtocol(state: State, view: View): View {
+function inSpokenProtocol(state: State, view: View): View {
   const { oldest } = protocolsOf(state)
   const rises = view.protocol < oldest && view.members.every(({ speaks }) => speaks >= oldest)
   return rises ? { ...view, protocol: oldest } : view

@@ -5,12 +5,13 @@ import { viewOf } from '../world/lone-voter.ts'
 import { StoreWorld, settled } from '../world/store-world.ts'
 import { World } from '../world/world.ts'
 
+const OF_040 = { oldest: 2, newest: 3 }
 const DAEMON = { defaultSessionTimeoutMs: 10_000 }
 
 describe('on voters', () => {
   function running() {
     const world = new World({ seed: 5, genesis: ['a', 'b', 'c'] })
-    for (const node of 'abc') world.start(node)
+    for (const node of 'abc') world.start(node, { protocols: OF_040 })
     world.run(8_000)
     const { ordered, machine } = world.process('a')
     const set = (ms: number) => {
@@ -96,6 +97,6 @@ describe('on a store', () => {
       expect(world.record.view).toMatchObject({ timing, former: { sessionTimeoutMs: 10_000 } })
     }
     world.run(13_000)
-    expect(world.record.view.protocol).toBe(2)
+    expect(world.record.view.former?.sessionTimeoutMs).toBeUndefined()
   })
 })

@@ -10,7 +10,7 @@ const bugs: readonly Bug[] = [
     file: `${restart}/saved-record.ts`,
     find: '{ ...this.#saved, ...this.carried.toWrite() }',
     replace: '{ ...this.#saved }',
-    note: 'the first write of a start drops the saved tickets and orphans',
+    note: 'the first write of a start drops the saved orphans',
     schedule: 'early-ends-alone',
   },
   {
@@ -30,14 +30,6 @@ const bugs: readonly Bug[] = [
     schedule: 'early-ends-alone',
   },
   {
-    name: 'saved-reservations-stay',
-    file: `${restart}/carried-state.ts`,
-    find: 'this.reservations.delete(id)',
-    replace: 'false',
-    note: 'a crash after a restart brings a redeemed ticket back',
-    schedule: 'tickets-killed-alone',
-  },
-  {
     name: 'saved-orphans-stay',
     file: `${restart}/carried-state.ts`,
     find: 'this.programs.delete(session)',
@@ -50,7 +42,7 @@ const bugs: readonly Bug[] = [
     file: `${restart}/write-ahead.ts`,
     find: "output.kind === 'session' && held",
     replace: 'false',
-    note: 'a redeem returns while the disk still has its ticket',
+    note: 'an unlock returns while the disk still has its orphan',
     schedule: 'killed-in-removal-alone',
   },
   {

@@ -1,15 +1,49 @@
 import type { Bug } from './plant.ts'
 
-/** The mutations of the rules by which a single node keeps its tickets. */
-export const ticketPlants: readonly Bug[] = [
+const log = 'apps/node/src/machine/reservations/log'
+
+const bugs: readonly Bug[] = [
   {
-    name: 'reservations-not-saved',
-    seed: 2,
-    file: 'apps/node/src/machine/restart/saving.ts',
-    find: 'this.#node.reservations.save(now)',
-    replace: '[]',
-    programs: true,
+    name: 'voters-keep-no-log',
+    file: `${log}/voter-log.ts`,
+    find: 'view.store !== undefined || !isUpgraded(view)',
+    replace: 'true',
     schedule: 'tickets-alone',
     note: 'a node that restarts alone forgets its tickets',
   },
+  {
+    name: 'log-on-one-voter',
+    file: `${log}/writer.ts`,
+    find: '.filter(isOnQuorum)',
+    replace: '',
+    schedule: 'tickets-in-power-cuts',
+    note: 'a change commits before a quorum has it on disk',
+  },
+  {
+    name: 'log-answer-before-sync',
+    file: `${log}/follower.ts`,
+    find: 'this.#disk.writeLog(log)',
+    replace: 'this.#disk.writeLog(log); this.#isWriting = false; this.flush(now)',
+    schedule: 'tickets-in-power-cuts',
+    note: 'a voter acknowledges a change that is not on its disk',
+  },
+  {
+    name: 'oldest-log-wins',
+    file: `${log}/reader.ts`,
+    find: 'compareLogs(b.log, a.log)',
+    replace: 'compareLogs(a.log, b.log)',
+    schedule: 'tickets-in-power-cuts',
+    note: 'a voter that was away brings its old tickets back',
+  },
+  {
+    name: 'former-voters-not-asked',
+    file: `${log}/reader.ts`,
+    find: 'epoch >= newest',
+    replace: 'false',
+    schedule: 'tickets-with-former-voters',
+    note: 'new voters start without the tickets that only the former ones have',
+  },
 ]
+
+/** The mutations of the rules by which voters keep reservations on their disks. */
+export const ticketPlants: readonly Bug[] = bugs.map((bug) => ({ ...bug, programs: true }))

@@ -44,6 +44,8 @@ const WITH_TICKETS = [
   'killed-in-removal-alone',
   'stalled-in-removal-alone',
   'two-clusters',
+  'tickets-in-power-cuts',
+  'tickets-with-former-voters',
 ]
 
 /** So do these. */

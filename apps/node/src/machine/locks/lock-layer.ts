@@ -50,6 +50,7 @@ import { LINK_LIMITS } from '@holdfast/transport/link'
 import { nameOf, toRecoveryView } from '../model/engine-view.ts'
 import type { Outbox } from '../peers/outbox.ts'
 import { CONGESTION_THRESHOLD, PeerLinks } from '../peers/peer-links.ts'
+import type { VoterLog } from '../reservations/log/voter-log.ts'
 import { isReservationMessage } from '../reservations/messages.ts'
 import { Reservations } from '../reservations/reservations.ts'
 import { isRouteMessage } from '../routes/route-messages.ts'
@@ -81,6 +82,7 @@ export interface LockLayerContext {
   readonly membership: Membership
   readonly outbox: Outbox
   readonly routes: Routes
+  readonly log: VoterLog
   isActing(): boolean
   /** Passes the next queued call to the engine. Returns false if there is none. */
   giveCall(now: Instant): boolean

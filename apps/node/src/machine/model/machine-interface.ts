@@ -29,8 +29,8 @@ export interface NodeMachine extends Machine<NodeInput, NodeOutput> {
   readonly engine: LockEngine
   readonly recovery: Recovery
   readonly sessionCount: number
-  /** The cluster's tickets and `runOnce` markers, and how many of them its store has no room for. */
-  reservationCounts?(): { readonly all: number; readonly volatile: number }
+  /** How many tickets, markers and persistent locks the cluster has. */
+  readonly reservationCount: number
   /** The longest time since any session's last call, in ms. */
   longestSilenceMs(now: Instant): number
   /** How many link messages wait to be sent or acknowledged. */

@@ -20,6 +20,8 @@ export type NodeOutput =
       readonly record: unknown
       /** Set when the saved state changes: whether session leases may outlive the node. */
       readonly hasSaved?: boolean
+      /** True if only the field `reservations` has changed. Such writes need no order with the others. */
+      readonly isLog?: boolean
     }
   | { readonly kind: 'session'; readonly session: SessionNumber; readonly event: SessionEvent }
   /** Run external fencing against this incarnation of that node. */
@@ -49,8 +51,8 @@ export type NodeFact =
   /** A single-node cluster saved locks for its next incarnation, or that incarnation restored them. */
   | ({ readonly kind: 'locks-saved' } & SavedCounts)
   | ({ readonly kind: 'locks-restored' } & SavedCounts)
-  /** The store has no room for some tickets or `runOnce` markers. A stop of all nodes loses those. */
-  | { readonly kind: 'reservations-volatile'; readonly all: number; readonly volatile: number }
+  /** The node takes no call, because only these voters may have the newest tickets, markers and persistent locks. */
+  | { readonly kind: 'awaiting-voters'; readonly voters: readonly NodeName[] }
   | { readonly kind: 'authority-lost' }
   | { readonly kind: 'authority-regained' }
   | { readonly kind: 'membership'; readonly fact: MembershipFact }

@@ -15,7 +15,7 @@ export const ABANDONED = 'abandoned'
 export type Outcome = 'done' | 'gone' | 'retry' | 'full'
 
 export interface Reservation extends AttachedItem {
-  /** True if the store had no room for it. It then lives only in the members' memory. */
+  /** Set by a primary of 0.4.0 whose store was full. It commits the end without the store, which must not get it. */
   readonly isVolatile?: boolean
 }
 
@@ -46,6 +46,8 @@ export interface Ack {
   readonly kind: 'reservation-ack'
   readonly applied: number
   readonly stored: number
+  /** How many bytes the store takes from this member, if that is limited. */
+  readonly capacity?: number
 }
 
 export type ReservationMessage =
@@ -64,7 +66,7 @@ const isMessage = isOpenUnion<ReservationMessage>({
   'reservation-end': [{ id, nonce }, {}],
   'reservation-drop': [{ id }, {}],
   'reservation-rows': [{ rows: isListOf(hasShape<Row>({ item }, { nonce }), 1_024) }, {}],
-  'reservation-ack': [{ applied: isUint(), stored: isUint() }, {}],
+  'reservation-ack': [{ applied: isUint(), stored: isUint() }, { capacity: isUint() }],
   'reservation-answer': [{ ask, outcome: isOneOf(['done', 'gone', 'retry', 'full']) }, {}],
 })
 

@@ -16,7 +16,6 @@ export class Primary {
   readonly #replica: Replica
   readonly #broadcast: (change: Change, now: Instant) => void
   readonly #applied: Map<NodeId, number>
-  readonly #store: AttachmentPort | undefined
   #stored: number
   #uncommitted: { readonly serial: number; readonly needsStore: boolean; readonly next: Then }[] =
     []
@@ -29,7 +28,6 @@ export class Primary {
     broadcast: (change: Change, now: Instant) => void,
     store?: AttachmentPort,
   ) {
-    this.#store = store
     this.#replica = replica
     this.#broadcast = broadcast
     this.#applied = new Map(view.members.map(({ id }) => [id, 0]))
@@ -40,20 +38,19 @@ export class Primary {
       this.#expiries.add(entry, entry.nonce === undefined ? entry.endsAt : 0)
   }
 
-  serve(request: Request, answer: Answer, now: Instant): void {
-    if (request.kind === 'reservation-ask-put') this.#put(request.item, answer, now)
+  /** `capacity`: how many bytes the store takes. */
+  serve(request: Request, capacity: number, answer: Answer, now: Instant): void {
+    if (request.kind === 'reservation-ask-put') this.#put(request.item, capacity, answer, now)
     else this.#end(request.id, request.nonce, answer, now)
   }
 
-  #put(item: AttachedItem, answer: Answer, now: Instant): void {
+  #put(item: AttachedItem, capacity: number, answer: Answer, now: Instant): void {
     const { entries, quota } = this.#replica
     const isNew = !entries.has(item.id)
-    const capacity = this.#store?.capacity?.() ?? Number.POSITIVE_INFINITY
-    const kept = isNew ? quota.admit(item, capacity) : item
     // A repeated call must not revive a reservation that has expired since.
     if (this.#replica.nonceOf(item.id) !== undefined) answer('done', now)
-    else if (kept === undefined) answer('full', now)
-    else this.#commit({ kind: 'reservation-put', item: kept }, (at) => answer('done', at), now)
+    else if (isNew && !quota.admits(item, capacity)) answer('full', now)
+    else this.#commit({ kind: 'reservation-put', item }, (at) => answer('done', at), now)
     const entry = entries.get(item.id)
     if (isNew && entry !== undefined) this.#expiries.add(entry, entry.endsAt)
   }

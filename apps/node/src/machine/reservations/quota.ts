@@ -1,4 +1,4 @@
-/** Counts the room that reservations take, and decides where a new one fits (V8). */
+/** Counts the room that reservations take, and decides whether a new one fits (V8). */
 import { sizeOfItem } from '@holdfast/membership/internal'
 import type { Reservation } from './messages.ts'
 
@@ -8,8 +8,6 @@ const BYTES_MAX = 32 * 2 ** 20
 const TICKET_SHARE = 7 / 8
 
 export class Quota {
-  /** The number of volatile reservations. */
-  volatile = 0
   #bytes = 0
   #storedBytes = 0
   readonly #byAccount = new Map<string, number>()
@@ -20,17 +18,16 @@ export class Quota {
     if (used === 0) this.#byAccount.delete(account)
     else this.#byAccount.set(account, used)
     this.#bytes += bytes
-    if (item.isVolatile) this.volatile += sign
-    else this.#storedBytes += bytes
+    if (!item.isVolatile) this.#storedBytes += bytes
   }
 
-  /** The reservation as it will be kept, or `undefined` without room. `capacity`: that of the store. */
-  admit(item: Reservation, capacity: number): Reservation | undefined {
+  /** `capacity`: that of the store. */
+  admits(item: Reservation, capacity: number): boolean {
     const [size, share] = [sizeOfItem(item), item.mayReappear ? 1 : TICKET_SHARE]
     const used = this.#byAccount.get(accountOf(item)) ?? 0
     // A dynamic threshold: no account takes more than it leaves free.
-    if (used + size > BYTES_MAX - this.#bytes - size) return undefined
-    return this.#storedBytes + size > share * capacity ? { ...item, isVolatile: true } : item
+    if (used + size > BYTES_MAX - this.#bytes - size) return false
+    return this.#storedBytes + size <= share * capacity
   }
 }
 
@@ -40,5 +37,5 @@ function accountOf({ text, mayReappear }: Reservation): string {
 }
 
 export const FULL: string =
-  `this lockspace has used its share of the ${BYTES_MAX / 2 ** 20} MiB for tickets and runOnce markers: ` +
-  'redeem or purge tickets, or give them shorter times'
+  'there is no room for more tickets, markers and persistent locks: the store is full, or this lockspace has used ' +
+  `its share of ${BYTES_MAX / 2 ** 20} MiB. Redeem, unlock or purge some, or give tickets shorter times`

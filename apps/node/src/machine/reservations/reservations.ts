@@ -3,10 +3,10 @@ import type { LockEngine } from '@holdfast/lock-engine'
 import type { Membership, View } from '@holdfast/membership'
 import type { AttachedItem, AttachmentPort, ViewMember } from '@holdfast/membership/internal'
 import type { Epoch, Instant, NodeId, NodeName } from '@holdfast/primitives'
-import { isAlone } from '../model/engine-view.ts'
-import type { Outbox } from '../peers/outbox.ts'
+import type { VoterLog } from './log/voter-log.ts'
 import {
   ABANDONED,
+  type Ack,
   type Change,
   type Outcome,
   type Request,
@@ -16,7 +16,6 @@ import {
 import { Primary } from './primary.ts'
 import { Replica } from './replica.ts'
 import { snapshotMessages } from './snapshot.ts'
-import { VolatileWarning } from './volatile-warning.ts'
 
 /** How many reservations of a purge a member asks to end at once. */
 const ENDING_MAX = 256
@@ -25,7 +24,7 @@ interface Context {
   readonly self: NodeName
   readonly membership: Membership
   readonly engine: LockEngine
-  readonly outbox: Outbox
+  readonly log: VoterLog
   send(to: NodeId, message: ReservationMessage, now: Instant): void
 }
 
@@ -43,7 +42,9 @@ interface Round {
   primary?: Primary
   /** The requests that the primary has yet to serve. */
   readonly inbox: [NodeId, Request][]
-  acked: { readonly applied: number; readonly stored: number }
+  acked: Omit<Ack, 'kind'>
+  /** The store's capacity for each member, because any of them may come to write it. */
+  readonly capacities: Map<NodeId, number>
   readonly asked: Map<number, OnOutcome>
   /** Those of the engine's `unwanted` that the primary has been asked to end. */
   readonly ending: Set<string>
@@ -52,46 +53,29 @@ interface Round {
 export class Reservations {
   /** False until this incarnation has its first snapshot (V5). */
   isSynced = false
-  /** Called when a reservation begins to end. */
-  onEnd: ((id: string) => void) | undefined
   readonly #node: Context
   readonly #replica: Replica
   #store: AttachmentPort | undefined
   #round: Round | undefined
   #asks = 0
-  #restored: readonly AttachedItem[] = []
-  readonly #warning = new VolatileWarning()
 
   constructor(node: Context) {
     this.#node = node
     this.#replica = new Replica(node.engine.reserved)
   }
 
-  // --- the restart of a single node (V9) --------------------------------------------------------
-
-  get needsSaving(): boolean {
-    return this.#store === undefined && !this.#replica.isEmpty
-  }
-
-  /** What the next incarnation needs. */
-  save(now: Instant): readonly AttachedItem[] {
-    if (!this.needsSaving) return []
-    const { unwanted } = this.#node.engine.reserved
-    return this.#replica.items(now).filter(({ id }) => !unwanted.has(id))
-  }
-
-  /** Call this before the first view. The TTLs count from that view. */
-  restore(items: readonly AttachedItem[]): void {
-    this.#restored = items
-  }
-
   // --- views ------------------------------------------------------------------------------------
 
   /** False while this node would be the primary, and must first read the store. */
   mayInstall(view: View, now: Instant): boolean {
-    this.#store ??= this.#node.membership.attachment?.()
     if (this.isSynced || primaryOf(view)?.node !== this.#node.self) return true
-    return this.#store === undefined || this.#store.load(view.epoch, now) !== undefined
+    const store = this.#storeOf(view)
+    return store === undefined || store.load(view.epoch, now) !== undefined
+  }
+
+  #storeOf(view: View): AttachmentPort | undefined {
+    const { membership, log, self } = this.#node
+    return membership.attachment?.() ?? log.portFor(view, primaryOf(view)?.node === self)
   }
 
   /** Call this before recovery sends anything in the view. */
@@ -108,14 +92,12 @@ export class Reservations {
       isOpen: false,
       inbox: [],
       acked: { applied: 0, stored: 0 },
+      capacities: new Map(),
       asked: new Map(),
       ending: new Set(),
     }
     this.#round = round
-    // Another voter could have granted these locks since.
-    const restored = isAlone(view, this.#node.self) ? this.#restored.map((item) => ({ item })) : []
-    this.#restored = []
-    this.#replica.add(restored, now)
+    this.#store = this.#storeOf(view)
     if (self !== primaryId) return
     const stored = this.isSynced ? undefined : this.#store?.load(view.epoch, now)
     const rows = stored?.map((item) => ({ item })) ?? this.#replica.rows(now)
@@ -165,10 +147,8 @@ export class Reservations {
     this.#ask({ kind: 'reservation-ask-end', ask: ++this.#asks, id, nonce }, onOutcome, now)
   }
 
-  /** How many reservations there are, and how many of them the store has no room for. */
-  counts(): { readonly all: number; readonly volatile: number } {
-    const { entries, quota } = this.#replica
-    return { all: entries.size, volatile: quota.volatile + (this.#store?.omitted?.() ?? 0) }
+  get count(): number {
+    return this.#replica.entries.size
   }
 
   /** The number of this member's requests without an answer. */
@@ -197,6 +177,7 @@ export class Reservations {
         round.inbox.push([from, message])
         break
       case 'reservation-ack':
+        round.capacities.set(from, message.capacity ?? Number.POSITIVE_INFINITY)
         round.primary?.onAck(from, message, now)
         break
       case 'reservation-answer':
@@ -214,7 +195,6 @@ export class Reservations {
   }
 
   #apply(change: Change, now: Instant): void {
-    if (change.kind !== 'reservation-put') this.onEnd?.(change.id)
     this.#replica.apply(change, now)
     this.#store?.update(this.#replica, now, this.#replica.toStore(change, now))
   }
@@ -245,9 +225,6 @@ export class Reservations {
     if (round.primary !== undefined) this.#serve(round, round.primary, now)
     // The primary's own acknowledgement may commit a change, and cause the next one.
     while (this.#acknowledge(round, now));
-    const counts = this.counts()
-    if (this.#warning.isDue(counts.volatile, now))
-      this.#node.outbox.observe({ kind: 'reservations-volatile', ...counts })
   }
 
   #endUnwanted({ ending }: Round, now: Instant): void {
@@ -263,7 +240,8 @@ export class Reservations {
     for (const [from, request] of round.inbox.splice(0)) {
       const answer: OnOutcome = (outcome, at) =>
         this.#send(round, from, { kind: 'reservation-answer', ask: request.ask, outcome }, at)
-      primary.serve(request, answer, now)
+      const own = this.#store?.capacity?.() ?? Number.POSITIVE_INFINITY
+      primary.serve(request, Math.min(own, ...round.capacities.values()), answer, now)
     }
     primary.expire(now)
   }
@@ -272,9 +250,11 @@ export class Reservations {
     const { era, serial: applied } = this.#replica
     const version = this.#store?.stored()
     const stored = version?.era === era ? version.serial : 0
-    if (applied === round.acked.applied && stored === round.acked.stored) return false
-    round.acked = { applied, stored }
-    this.#send(round, round.primaryId, { kind: 'reservation-ack', applied, stored }, now)
+    const [capacity, last] = [this.#store?.capacity?.(), round.acked]
+    if (applied === last.applied && stored === last.stored && capacity === last.capacity)
+      return false
+    round.acked = { applied, stored, ...(capacity !== undefined && { capacity }) }
+    this.#send(round, round.primaryId, { kind: 'reservation-ack', ...round.acked }, now)
     return true
   }
 }

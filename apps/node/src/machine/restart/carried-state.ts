@@ -1,16 +1,15 @@
 /**
- * The orphans, reservations and value blocks that the previous incarnation has saved, as far as they are still true.
+ * The orphans and value blocks that the previous incarnation has saved, as far as they are still true.
  * Every write of the record carries them, so a start loses none, however it ends.
  *
  * Invariant (K6): whatever ends leaves this state in the same turn, and sessions get no event until the disk has that
- * change. Otherwise a crash would bring back a ticket that a program has redeemed.
+ * change. Otherwise a crash would bring back an orphan that a program has purged.
  */
 import { asStale } from '@holdfast/lock-engine'
 import type { SavedSession, SavedValue } from '@holdfast/lock-engine/internal'
 import type { AttachedItem } from '@holdfast/membership/internal'
 import type { Program } from '@holdfast/session/internal'
 import type { SessionNumber } from '../model/inputs.ts'
-import { withoutValue } from './saved-reservations.ts'
 
 /**
  * Session numbers for restored orphans start here, far above any that an incarnation assigns in its first
@@ -18,7 +17,7 @@ import { withoutValue } from './saved-reservations.ts'
  */
 const FIRST_RESTORED: SessionNumber = 1_000_000_000
 
-/** In locks and reservations: five writes of the largest state, or days of writes for a small one. */
+/** In locks: five writes of the largest state, or days of writes for a small one. */
 const REWRITES_MAX = 2 ** 18
 
 /** A saved session and its client's identity. */
@@ -31,7 +30,7 @@ export interface SavedProgram extends SavedSession {
 /** What a graceful shutdown saves beside the list of sessions. */
 export interface SavedLocks {
   readonly orphans?: readonly SavedProgram[]
-  /** Tickets and markers, with the TTL that was left at the save. */
+  /** Only from 0.4.0: tickets and markers, with the TTL that was left at the save. */
   readonly reservations?: readonly AttachedItem[]
   readonly values?: readonly SavedValue[]
   /**
@@ -44,7 +43,8 @@ export interface SavedLocks {
 export class CarriedState {
   /** By the session under which the engine gets them. Each has either `locks` or `bequests`. */
   readonly programs: Map<SessionNumber, SavedProgram> = new Map()
-  readonly reservations: Map<string, AttachedItem> = new Map()
+  /** They stay until the log of reservations has them. */
+  reservations: readonly AttachedItem[] = []
   /** `undefined` once no value block here counts as valid. */
   values: Pick<SavedLocks, 'values' | 'hasAllValues'> | undefined
   /** True while something has ended, and no write has begun since. */
@@ -58,13 +58,13 @@ export class CarriedState {
       if (one.locks.length > 0) add(one)
       if (bequests !== undefined) add({ ...one, locks: [], bequests })
     }
-    for (const item of reservations) this.reservations.set(item.id, item)
+    this.reservations = reservations
     if (values === undefined && hasAllValues === undefined && this.isEmpty) return
     this.values = { ...(values && { values }), ...(hasAllValues && { hasAllValues }) }
   }
 
   get isEmpty(): boolean {
-    return this.programs.size + this.reservations.size === 0 && this.values === undefined
+    return this.programs.size + this.reservations.length === 0 && this.values === undefined
   }
 
   /** True once writing it again and again has cost enough. The node serves programs by then, so its start is over. */
@@ -73,13 +73,11 @@ export class CarriedState {
   }
 
   toWrite(): SavedLocks {
-    if (this.values === undefined) {
-      this.#rewrites += this.reservations.size
+    if (this.values === undefined)
       for (const { locks } of this.programs.values()) this.#rewrites += locks.length
-    }
     return {
       ...(this.programs.size > 0 && { orphans: [...this.programs.values()] }),
-      ...(this.reservations.size > 0 && { reservations: [...this.reservations.values()] }),
+      ...(this.reservations.length > 0 && { reservations: this.reservations }),
       ...this.values,
     }
   }
@@ -89,17 +87,13 @@ export class CarriedState {
     if (this.programs.delete(session)) this.hasShrunk = true
   }
 
-  dropReservation(id: string): void {
-    if (this.reservations.delete(id)) this.hasShrunk = true
-  }
-
   /** Call this when others may have had these resources (K5). */
   dropValues(): void {
     if (this.values === undefined) return
     this.values = undefined
     this.hasShrunk = true
     for (const [session, one] of this.programs) this.programs.set(session, withStaleLocks(one))
-    for (const [id, item] of this.reservations) this.reservations.set(id, withoutValue(item))
+    this.reservations = this.reservations.map(withoutValue)
   }
 
   dropAll(): void {
@@ -110,7 +104,7 @@ export class CarriedState {
   /** Call this when newer state takes its place. */
   clear(): void {
     this.programs.clear()
-    this.reservations.clear()
+    this.reservations = []
     this.values = undefined
   }
 }
@@ -121,4 +115,8 @@ function withStaleLocks({ locks, bequests, ...whose }: SavedProgram): SavedProgr
     locks: locks.map(asStale),
     ...(bequests && { bequests: bequests.map(asStale) }),
   }
+}
+
+function withoutValue(item: AttachedItem): AttachedItem {
+  return { ...item, text: item.text.replace(/,"value":"(?:[^"\\]|\\.)*"/, '') }
 }

@@ -31,7 +31,6 @@ export class Restart {
     this.#expectsPeers = options.membership.seeds.length > 0
     const { carried } = node.record
     node.engine.watchOrphans?.((session) => carried.dropProgram(session))
-    node.reservations.onEnd = (id): void => carried.dropReservation(id)
   }
 
   onPacket(now: Instant): void {
@@ -41,12 +40,12 @@ export class Restart {
 
   /** Removes from the disk what this turn has outdated (K6). */
   endTurn(): void {
-    const { record, engine, sessionManager } = this.#node
+    const { record, reservations, sessionManager } = this.#node
     const { carried } = record
-    if (!carried.isEmpty && !this.restoring.holdsCalls) {
-      for (const id of engine.reserved.unwanted) carried.dropReservation(id)
+    if (!carried.isEmpty && !this.restoring.holdsCalls && reservations.isSynced) {
+      carried.reservations = []
       const { isOver } = this.restoring
-      const hasOnlyValues = carried.programs.size + carried.reservations.size === 0
+      const hasOnlyValues = carried.programs.size === 0
       if (sessionManager.count > 0 || (isOver && hasOnlyValues)) carried.dropValues()
       if (isOver && (this.#expectsPeers || carried.isBurden)) carried.dropAll() // K4
     }

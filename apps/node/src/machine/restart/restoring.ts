@@ -86,7 +86,6 @@ export class Restoring {
     for (const [session, one] of carried.programs)
       if (one.bequests !== undefined) this.#withPersistentLocks.set(one.id ?? '', [session, one])
     this.#steps.push(this.#restore())
-    this.#node.reservations.restore([...carried.reservations.values()])
   }
 
   /** True while the calls of sessions must wait (K3). */
@@ -113,7 +112,7 @@ export class Restoring {
       yield
     }
     const count = yield* this.#createOrphans([...record.carried.programs])
-    record.observe('locks-restored', count + reservations.counts().all)
+    record.observe('locks-restored', count + reservations.count)
   }
 
   /** Returns the number of orphans. */

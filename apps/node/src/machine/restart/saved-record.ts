@@ -24,7 +24,6 @@
  *   granted locks since.
  * - K6: A purged or adopted orphan never reappears. So the node accepts no lock calls after saving, only a
  *   graceful shutdown adds orphans to the disk, and a restored one leaves it before any session learns of its end.
- *   The same holds for reservations.
  * - K7: A saved session's persistent locks become orphans only once `keptMs` has elapsed and no route can
  *   reclaim them.
  *
@@ -35,7 +34,7 @@
  */
 import { isSavedSession, isSavedValue, savedLocksMax } from '@holdfast/lock-engine'
 import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
-import { isAttachedItem } from '@holdfast/membership/internal'
+import { type DurableRecord, isAttachedItem } from '@holdfast/membership/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
 import {
   type Check,
@@ -48,6 +47,8 @@ import {
 } from '@holdfast/primitives/internal'
 import { isProgram } from '../peers/admin-rpc.ts'
 import type { Outbox } from '../peers/outbox.ts'
+import type { Disk } from '../reservations/log/follower.ts'
+import type { StoredLog } from '../reservations/log/log.ts'
 import { CarriedState, type SavedLocks, type SavedProgram } from './carried-state.ts'
 
 /** The field `saved` of the node's record. */
@@ -113,9 +114,11 @@ export const WRITE_TO_SAVE = 0
 const WRITE_TO_FORGET = -1
 export const WRITE_THE_LIST = -2
 export const WRITE_TO_SHRINK = -3
+export const WRITE_THE_LOG = -4
 
-/** The record of a node: that of the membership, and the saved locks. */
-export class SavedRecord {
+/** The record of a node: that of the membership, the saved locks, and the log of reservations. */
+export class SavedRecord implements Disk {
+  log: StoredLog | undefined
   /** True while the disk may still note the last incarnation's clean shutdown. */
   isClean = false
   readonly carried: CarriedState = new CarriedState()
@@ -125,15 +128,19 @@ export class SavedRecord {
   #saved: Saved | undefined
   /** What the disk had, while it is unreadable. A release that can read it may yet start. */
   #unreadable: unknown
+  /** The field `saved` in the last write. */
+  #written: unknown
   /** Wall-clock time minus this incarnation's monotonic time. */
   #wallClockOffset: number | undefined
 
   constructor(record: unknown, outbox: Outbox) {
     this.#outbox = outbox
     this.#membership = record
-    if (typeof record !== 'object' || record === null || !('saved' in record)) return
-    const { saved, ...membership } = record
+    if (typeof record !== 'object' || record === null) return
+    const { saved, reservations, ...membership } = record as Record<string, unknown>
     this.#membership = membership
+    this.log = reservations as StoredLog | undefined
+    this.#written = saved
     if (saved !== undefined) this.#saved = isSaved(saved) ? (saved as Saved) : UNKNOWN
     if (this.#saved === UNKNOWN) this.#unreadable = saved
     this.isClean = this.#saved?.keptMs === 0 && this.#saved.ids?.length === 0
@@ -182,7 +189,25 @@ export class SavedRecord {
   /** The record with the note of a clean shutdown. */
   get asClean(): unknown {
     if (this.#saved !== undefined || this.#membership === undefined) return undefined
-    return { ...(this.#membership as object), saved: CLEAN }
+    return this.#with(CLEAN)
+  }
+
+  #with(saved: unknown): unknown {
+    return {
+      ...(this.#membership as object),
+      ...defined<Record<string, unknown>>({ saved, reservations: this.log }),
+    }
+  }
+
+  is(storageId: string, cluster: string): boolean {
+    const own = this.#membership as DurableRecord | undefined
+    return own?.storageId === storageId && own.view?.clusterId === cluster
+  }
+
+  writeLog(log: StoredLog): void {
+    this.log = log
+    const record = this.#with(this.#written)
+    this.#outbox.put({ kind: 'store', write: WRITE_THE_LOG, record, isLog: true })
   }
 
   /** Writes the record, for the membership or for the saved locks. */
@@ -190,8 +215,8 @@ export class SavedRecord {
     this.#membership = membership
     if (membership === undefined) return
     const whole = this.#saved && { ...this.#saved, ...this.carried.toWrite() }
-    const saved = this.#unreadable ?? (whole && { format: formatOf(whole), ...whole })
-    const record = saved === undefined ? membership : { ...(membership as object), saved }
+    this.#written = this.#unreadable ?? (whole && { format: formatOf(whole), ...whole })
+    const record = this.#with(this.#written)
     const mark =
       write > WRITE_TO_SAVE || write === WRITE_TO_SHRINK
         ? {}

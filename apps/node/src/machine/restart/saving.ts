@@ -1,5 +1,5 @@
 /**
- * Saves sessions, orphans, reservations and value blocks during the graceful shutdown of a single-node cluster. See
+ * Saves sessions, orphans and value blocks during the graceful shutdown of a single-node cluster. See
  * `saved-record.ts` for the design.
  *
  * Invariant (K1, K6): locks do not change once the snapshot is taken, and clients are granted `keptMs` only
@@ -12,7 +12,6 @@ import type { NodeInput, SessionNumber } from '../model/inputs.ts'
 import type { SavedProgram } from './carried-state.ts'
 import type { RestartParts, Restoring } from './restoring.ts'
 import { WRITE_TO_SAVE } from './saved-record.ts'
-import { thoseThatFit } from './saved-reservations.ts'
 import type { SavedSessions } from './saved-sessions.ts'
 
 export class Saving {
@@ -53,8 +52,8 @@ export class Saving {
       return !isGivenUp && (phase !== 'serving' || held + waiting > 0)
     })
     const sessions = listed.map(({ session }) => session)
-    const saved = [...engine.save(sessions, { withOrphans: true })]
-    const orphans = saved.map(([session, { locks, bequests }]) =>
+    const programs = [...engine.save(sessions, { withOrphans: true })]
+    const orphans = programs.map(([session, { locks, bequests }]) =>
       defined<SavedProgram>({
         locks,
         bequests,
@@ -62,25 +61,22 @@ export class Saving {
         program: sessionManager.programOf(session),
       }),
     )
-    const reserved = this.#node.reservations.save(now)
-    if (listed.length + orphans.length + reserved.length === 0) {
+    if (listed.length + orphans.length === 0) {
       this.#list.clear()
       sessionManager.lifetimes.closeForRestart([], 0, now)
       return
     }
     const ids = [...new Set([...listed.map(({ id }) => id), ...this.#restoring.awaited])]
-    const rest = { keptMs: this.#keptMs, ids, orphans, ...engine.saveValues(sessions) }
-    const reservations = thoseThatFit(reserved, rest)
+    const saved = { keptMs: this.#keptMs, ids, orphans, ...engine.saveValues(sessions) }
     this.#sessions = sessions
     this.#locks = [
-      reservations.length,
       ...sessions.map((one) => engine.countsOf(one).held),
       ...orphans.map(({ locks }) => locks.length),
-    ].reduce((a, b) => a + b)
+    ].reduce((a, b) => a + b, 0)
     this.phase = 'writing'
     this.#list.freeze()
     record.carried.clear()
-    record.save(reservations.length > 0 ? { ...rest, reservations } : rest, WRITE_TO_SAVE, now)
+    record.save(saved, WRITE_TO_SAVE, now)
   }
 
   /**

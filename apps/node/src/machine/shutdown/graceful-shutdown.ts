@@ -167,15 +167,9 @@ export class GracefulShutdown {
   /** In a single-node cluster the node remains the master of its orphans, even after saving them. */
   get #isQuiet(): boolean {
     const { sessionManager, locks, saving } = this.#node
-    if (!sessionManager.isQuiet || this.#hasUnsavedReservations) return false
+    if (!sessionManager.isQuiet) return false
     if (this.#endsOrphans) return locks.engine.hasOnlyOrphans === true
     return saving.phase === 'over' || (this.#doMastersKnowOrphans && locks.engine.quiet)
-  }
-
-  /** The engine counts as quiet with them, because they belong to no session. */
-  get #hasUnsavedReservations(): boolean {
-    const { locks, saving } = this.#node
-    return this.willSave && saving.phase !== 'over' && locks.reservations.needsSaving
   }
 
   /** True when all members on a store leave. No node can then take over an orphan, or save it. */

@@ -46,7 +46,7 @@ export function nextAttachment(state: StoreState, view: View): Attachment | unde
   // The store may have refused the record for its size. That must not stop views and keepalive writes.
   const own = state.register.failure?.isOfWrite ? undefined : ownUnlessOlder(state, found)
   if (own !== undefined) {
-    const next = attachmentOf(own, clock.dateOf(now), fitting(state, own.items(now)))
+    const next = attachmentOf(own, clock.dateOf(now), fitting(state, own))
     if (writeAllowedAt(state) <= now) chargeWrite(state, [toAsciiJson(next)])
     return mayUseTable(state) ? { ...next, table: 'optional' } : next
   }

@@ -7,16 +7,17 @@ import {
   RECORD_ITEM_BYTES_MAX,
 } from '../../model/attachment.ts'
 import type { StoreState } from '../store-state.ts'
-import { foundAttachment, newest } from './in-record.ts'
+import { foundAttachment, isBefore, newest } from './in-record.ts'
 import { dated } from './state.ts'
 
 export function attachmentPort(state: StoreState): AttachmentPort {
   const { attachment, register, timers } = state
+  const isTableRequired = (): boolean => register.found?.record?.attachment?.table === 'required'
   return {
     stored() {
-      const { inRecord, inTable } = attachment
-      const isRequired = register.found?.record?.attachment?.table === 'required' // I2
-      return isRequired ? inTable : inRecord
+      const { inRecord, inTable, truncated } = attachment
+      const version = isTableRequired() ? inTable : inRecord // I2
+      return version && truncated && !isBefore(truncated, version) ? undefined : version
     },
     update(source, now, changes) {
       attachment.source = source
@@ -27,9 +28,10 @@ export function attachmentPort(state: StoreState): AttachmentPort {
         timers.set('table', now)
     },
     load: (epoch, now) => load(state, epoch, now),
-    capacity: () =>
-      attachment.support?.hasRows ? Number.POSITIVE_INFINITY : RECORD_ITEM_BYTES_MAX,
-    omitted: () => attachment.omitted,
+    capacity() {
+      const isInRecord = !isTableRequired() && attachment.failure !== undefined
+      return attachment.support?.hasRows && !isInRecord ? undefined : RECORD_ITEM_BYTES_MAX
+    },
   }
 }
 

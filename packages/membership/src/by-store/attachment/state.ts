@@ -19,7 +19,8 @@ export interface AttachmentState {
   /** The versions in this process's last acknowledged writes of the record and of the table. */
   inRecord?: AttachmentVersion | undefined
   inTable?: AttachmentVersion | undefined
-  omitted: number
+  /** The version in the last write that had no room for all items. It does not count as stored. */
+  truncated?: AttachmentVersion | undefined
   readonly clock: WallClock
   /** When the write limit has made up for all writes so far. */
   refilledAt: Instant
@@ -61,7 +62,6 @@ export interface TableRequest {
 export function initialAttachment(now: Instant): AttachmentState {
   return {
     wanted: NO_VERSION,
-    omitted: 0,
     clock: new WallClock(),
     refilledAt: now,
     answeredAt: now,

@@ -1,20 +1,26 @@
 /** Keeps writes within the size of a record, and within the store's write limit (I6). */
 import type { Instant } from '@holdfast/primitives'
-import { type AttachedItem, RECORD_ITEM_BYTES_MAX, sizeOfItem } from '../../model/attachment.ts'
+import {
+  type AttachedItem,
+  type AttachmentSource,
+  RECORD_ITEM_BYTES_MAX,
+  sizeOfItem,
+} from '../../model/attachment.ts'
 import type { StoreState } from '../store-state.ts'
 
 /** The first items that fit into one record. */
 export function fitting(
-  { attachment }: StoreState,
-  items: readonly AttachedItem[],
+  { attachment, now }: StoreState,
+  source: AttachmentSource,
 ): readonly AttachedItem[] {
+  const items = source.items(now)
   let [count, bytes] = [0, 0]
   for (const item of items) {
     bytes += sizeOfItem(item)
     if (bytes > RECORD_ITEM_BYTES_MAX) break
     count += 1
   }
-  attachment.omitted = items.length - count
+  if (count < items.length) attachment.truncated = { era: source.era, serial: source.serial }
   return items.slice(0, count)
 }
 

@@ -114,9 +114,7 @@ function nextWrite(state: StoreState, table: OpenTable, source: AttachmentSource
     list: head.list,
     complete: precedes(fence, head.fence) ? NO_VERSION : head.complete,
   }
-  const list = support?.hasRows
-    ? undefined
-    : attachmentOf(fence, at, fitting(state, source.items(now)))
+  const list = support?.hasRows ? undefined : attachmentOf(fence, at, fitting(state, source))
   table.head = {
     ...EMPTY_HEAD,
     fence,

@@ -55,7 +55,7 @@ function onWritten({ attachment }: StoreState, table: OpenTable): void {
   attachment.failure = undefined
   if (precedes(complete, fence)) return
   attachment.inTable = complete
-  if (list === undefined) attachment.omitted = 0
+  if (list === undefined) attachment.truncated = undefined
   if (attachment.loading && table.rows.isClean) attachment.loading.items ??= table.found
 }
 

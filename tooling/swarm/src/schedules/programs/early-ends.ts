@@ -70,7 +70,7 @@ function endEarly(
   next(1 + random.below(3))
 }
 
-/** A single node saves. No program reaches the next starts, because a crash may lose what it adds. */
+/** A single node saves. No program reaches the next starts, because a crash may lose the orphans that it adds. */
 const alone = inRounds({
   name: 'early-ends-alone',
   prepare: (options) => ({
@@ -170,7 +170,7 @@ const withNeighbour = inRounds({
   },
 })
 
-/** A single node restarts, and then has a fault while its slow disk removes a restored ticket or orphan. */
+/** A single node restarts, and then has a fault while its slow disk removes a restored orphan. */
 function inRemoval(name: string, writeInLeases: number, fault: Ending): Schedule {
   return inRounds({
     name,
@@ -179,7 +179,7 @@ function inRemoval(name: string, writeInLeases: number, fault: Ending): Schedule
       return {
         ...world,
         ...(mayLose && writeInLeases < 1 && { mayLose }),
-        reservations: 'may be lost',
+        reservations: 'kept',
       }
     },
     lengthInLeases: 8,
@@ -201,10 +201,8 @@ function inRemoval(name: string, writeInLeases: number, fault: Ending): Schedule
 }
 
 function isRemoving(world: World, node: WorldNode): boolean {
-  const sizeOf = (record: unknown): number =>
-    orphansIn(record) + (Object(record).saved?.reservations?.length ?? 0)
   const next = world.lastWrites.get(node.name)
-  return next !== undefined && sizeOf(next) < sizeOf(node.disk.record)
+  return next !== undefined && orphansIn(next) < orphansIn(node.disk.record)
 }
 
 export const earlyEnds: readonly Schedule[] = [

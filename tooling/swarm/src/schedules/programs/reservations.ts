@@ -8,6 +8,7 @@ import { inRounds, type Stage } from '../script/stage.ts'
 import { stagedOnStore } from '../store/store-worlds.ts'
 import { earlyEnds } from './early-ends.ts'
 import { forbidOlderVersions, withTables } from './ticket-tables.ts'
+import { withVoterLogs } from './voter-logs.ts'
 
 /** One node after the other is killed, frozen or partitioned, on voters or on a store. */
 const inFailures = inRounds({
@@ -158,5 +159,6 @@ export const withReservations: readonly Schedule[] = [
   withJoiner,
   withLaggard,
   ...withTables,
+  ...withVoterLogs,
   ...earlyEnds,
 ]

@@ -1,0 +1,119 @@
+/**
+ * The file of a voter's log of reservations. Each line has a checksum, a space, and JSON: first the header with
+ * `format`, then lists of batches.
+ *
+ * Invariant: after a crash, the file has the last acknowledged log or a later one, or is reported as damaged. An append
+ * is one line, so only the last line can be torn. A new log replaces the file by a rename.
+ */
+import { createHash } from 'node:crypto'
+import { type FileHandle, rename } from 'node:fs/promises'
+import { join } from 'node:path'
+import { openWithRetry } from '@holdfast/driver/internal'
+import type { StoredLog } from '../machine/index.ts'
+
+const NAME = 'reservations'
+const FORMAT = 1
+const SUM_LENGTH = 16
+
+export class LogFile {
+  readonly #directory: string
+  readonly #closing = new AbortController()
+  /** The open file, and its content. Absent before the first write, and after a failed one. */
+  #open: { readonly handle: FileHandle; log: StoredLog } | undefined
+  #tail: Promise<unknown> = Promise.resolve()
+
+  constructor(directory: string) {
+    this.#directory = directory
+  }
+
+  /** Rejects with an error for the operator. */
+  async read(): Promise<StoredLog | undefined> {
+    await using handle = await this.#openFile(NAME, 'r+').catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOENT') throw error
+      return undefined
+    })
+    if (handle === undefined) return undefined
+    // The last process may have died before its sync, and this one acknowledges what it reads.
+    await handle.sync()
+    await this.#syncDirectory()
+    return parseLog(await handle.readFile('utf8'))
+  }
+
+  /** Resolves when the log is on the disk. */
+  write(log: StoredLog): Promise<void> {
+    const written = this.#tail.then(() => this.#write(log))
+    this.#tail = written.catch(() => this.#closeFile())
+    return written
+  }
+
+  async #write(log: StoredLog): Promise<void> {
+    this.#closing.signal.throwIfAborted()
+    const open = this.#open
+    if (open?.log.batches !== log.batches) return await this.#replace(log)
+    await open.handle.appendFile(lineOf(log.batches.slice(open.log.length, log.length)))
+    await open.handle.datasync()
+    open.log = log
+  }
+
+  async #replace(log: StoredLog): Promise<void> {
+    await this.#closeFile()
+    const handle = await this.#openFile(`${NAME}.new`, 'w')
+    this.#open = { handle, log }
+    await handle.appendFile(lineOf({ format: FORMAT, ...log.header }))
+    for (let at = 0; at < log.length; at += 16)
+      await handle.appendFile(lineOf(log.batches.slice(at, Math.min(at + 16, log.length))))
+    // Damage to the snapshot must not look like a torn append.
+    await handle.appendFile(lineOf([]))
+    await handle.sync()
+    await rename(join(this.#directory, `${NAME}.new`), join(this.#directory, NAME))
+    await this.#syncDirectory()
+  }
+
+  async #syncDirectory(): Promise<void> {
+    await using directory = await this.#openFile('.', 'r')
+    await directory.sync()
+  }
+
+  #openFile(name: string, flags: string): Promise<FileHandle> {
+    return openWithRetry(join(this.#directory, name), flags, this.#closing.signal)
+  }
+
+  async #closeFile(): Promise<void> {
+    const handle = this.#open?.handle
+    this.#open = undefined
+    await handle?.close().catch(() => undefined)
+  }
+
+  /** Waits for the write that is under way. */
+  async close(): Promise<void> {
+    this.#closing.abort()
+    await this.#tail
+    await this.#closeFile()
+  }
+}
+
+function sumOf(json: string): string {
+  return createHash('sha256').update(json).digest('hex').slice(0, SUM_LENGTH)
+}
+
+function lineOf(value: unknown): string {
+  const json = JSON.stringify(value)
+  return `${sumOf(json)} ${json}\n`
+}
+
+function parseLog(text: string): StoredLog {
+  const values = text.split('\n').map((line) => {
+    const json = line.slice(SUM_LENGTH + 1)
+    return line.startsWith(sumOf(json)) ? JSON.parse(json) : undefined
+  })
+  const [first, ...lists] = values.slice(0, values.findLastIndex(Boolean) + 1)
+  const { format, ...header } = first ?? {}
+  if (format > FORMAT)
+    throw new Error(`${NAME} has format ${format} of a newer release; use that release`)
+  if (first === undefined || lists.length === 0 || lists.includes(undefined))
+    throw new Error(
+      `${NAME} is damaged; start with another, empty folder: the node then joins as one that lost its disk`,
+    )
+  const batches = lists.flat()
+  return { header, batches, length: batches.length }
+}

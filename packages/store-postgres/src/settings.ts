@@ -118,7 +118,8 @@ function copyOf(options: Config): object {
     query_timeout: 0,
     keepAlive: true,
     keepAliveInitialDelayMillis: 5_000,
-    pipeline: false,
+    // For `sendAtOnce`. An older driver ignores it.
+    pipeline: true,
   }
 }
 

@@ -24,7 +24,8 @@ export function readRecord(table: string, name: string): Transaction {
 }
 
 export function swapRecord(table: string, name: string, swap: Swap): Transaction {
-  const statement = answerOf(table, [changeOf(table, name, swap, SECRET)], [ROLES, IS_WRITTEN])
+  const change = changeOf(table, swap, valuesOf(name, swap).map(literal), SECRET)
+  const statement = answerOf(table, [change], [ROLES, IS_WRITTEN])
   return { operation: 'write', statements: [statement], secret: swap.text }
 }
 
@@ -32,7 +33,7 @@ export function swapRecord(table: string, name: string, swap: Swap): Transaction
 export function readRows(table: string, name: string, from: number, to: number): Transaction {
   const rows = `'rows', (SELECT json_agg(it) FROM (SELECT slot, text
     FROM generate_series(${Number(from)}, ${to - 1}) AS slot,
-      LATERAL (SELECT record AS text FROM ${table} WHERE cluster = ${rowKey(name)} LIMIT 1) AS one
+      LATERAL (SELECT record AS text FROM ${table} WHERE cluster = ${rowKey(literal(name))} LIMIT 1) AS one
     WHERE text <> '') AS it)`
   return { operation: 'read', statements: [answerOf(table, [], [recordsOf(table, name), rows])] }
 }
@@ -44,39 +45,47 @@ export function swapRows(
   swap: Swap,
   rows: readonly StoredRow[],
 ): Transaction {
-  const head = changeOf(table, name, swap, `${SECRET}::json ->> 0`)
-  const upsert = `upsert AS (INSERT INTO ${table} (cluster, stamp, record, written)
-    SELECT ${rowKey(name)}, '', text, now()
+  const text = (values: readonly string[]): Statement => {
+    const head = changeOf(table, swap, values, `${SECRET}::json ->> 0`)
+    const upsert = `upsert AS (INSERT INTO ${table} (cluster, stamp, record, written)
+    SELECT ${rowKey(String(values[0]))}, '', text, now()
     FROM done, json_to_recordset(${SECRET}::json -> 1) AS it (slot int, text text)
     ON CONFLICT (cluster) DO UPDATE SET record = excluded.record, written = excluded.written)`
+    return answerOf(table, [head, upsert], [IS_WRITTEN])
+  }
   return {
     operation: 'write',
     // A deferred trigger would escape the statement timeout.
-    statements: ['SET CONSTRAINTS ALL IMMEDIATE', answerOf(table, [head, upsert], [IS_WRITTEN])],
+    statements: ['SET CONSTRAINTS ALL IMMEDIATE'],
+    template: { text, values: valuesOf(name, swap) },
     secret: JSON.stringify([swap.text, rows]),
   }
 }
 
 /** No cluster's name has a space. */
-function rowKey(name: string): string {
-  return `${literal(`${name} `)} || slot`
+function rowKey(nameSql: string): string {
+  return `${nameSql} || ' ' || slot`
 }
 
 function recordsOf(table: string, name: string): string {
   return `'records', (SELECT json_agg(it) FROM (SELECT stamp, record AS text FROM ${table} WHERE cluster = ${literal(name)}) AS it)`
 }
 
-/** A second writer waits for the first, and then compares the stamp again. */
-function changeOf(table: string, name: string, swap: Swap, textSql: string): string {
-  const { expected, stamp, timeline } = swap
-  const isOnTimeline = timeline === undefined ? 'true' : `${TIMELINE_ID} = ${literal(timeline)}`
+function valuesOf(name: string, { stamp, expected, timeline }: Swap): (string | undefined)[] {
+  return [name, stamp, expected, timeline]
+}
+
+/** A second writer waits for the first, and then compares the stamp again. `sql` stands for `valuesOf`. */
+function changeOf(table: string, swap: Swap, sql: readonly string[], textSql: string): string {
+  const [name, stamp, expected, timeline] = sql
+  const isOnTimeline = swap.timeline === undefined ? 'true' : `${TIMELINE_ID} = ${timeline}`
   const mayWrite = `(SELECT yes AND ${isOnTimeline} FROM fit AS c)`
   const change =
-    expected === undefined
+    swap.expected === undefined
       ? `INSERT INTO ${table} (cluster, stamp, record, written)
-      SELECT ${literal(name)}, ${literal(stamp)}, ${textSql}, now() WHERE ${mayWrite} ON CONFLICT DO NOTHING`
-      : `UPDATE ${table} SET stamp = ${literal(stamp)}, record = ${textSql}, written = now()
-      WHERE cluster = ${literal(name)} AND stamp = ${literal(expected)} AND ${mayWrite}`
+      SELECT ${name}, ${stamp}, ${textSql}, now() WHERE ${mayWrite} ON CONFLICT DO NOTHING`
+      : `UPDATE ${table} SET stamp = ${stamp}, record = ${textSql}, written = now()
+      WHERE cluster = ${name} AND stamp = ${expected} AND ${mayWrite}`
   return `done AS (${change} RETURNING 1)`
 }
 

@@ -110,6 +110,23 @@ describe.skipIf(!hasPostgres)('connections (skipped where PostgreSQL is not inst
     expect((await server.sql(busy)).length).toBeLessThanOrEqual(2)
   })
 
+  test.runIf(hasBouncer)(
+    'rows are written through any backend of PgBouncer, and leave nothing there',
+    async () => {
+      const store = await checked(urlAt(bouncerPort))
+      let expected: string | undefined
+      for (const stamp of ['a', 'b', 'c', 'd']) {
+        const next = { ...recordAt(stamp), rows: [{ slot: 0, text: stamp }] }
+        expect(await store.swapRows('pooled', expected, next, patient())).toBe(true)
+        expected = stamp
+        // This takes the backend that was used last.
+        const other = await session(urlAt(bouncerPort))
+        await other.query('BEGIN')
+        expect((await other.query('TABLE pg_prepared_statements')).rows).toEqual([])
+      }
+    },
+  )
+
   test.runIf(hasBouncer)('a setting that PgBouncer does not take is refused', async () => {
     expect(await refusalOf(checked(`${urlAt(bouncerPort)}?statement_timeout=5`))).toContain(
       'remove it',

@@ -1,7 +1,9 @@
 // @module-tag slow
 
+import { Socket } from 'node:net'
 import { hasPostgres, PASSWORD, type Postgres, startPostgres } from '@holdfast/servers'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import pg from 'pg'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { checked, holdClock, patient, recordAt, session } from './fixtures.ts'
 
 const withRow = (stamp: string, text = 'row') => ({ ...recordAt(stamp), rows: [{ slot: 0, text }] })
@@ -38,6 +40,98 @@ describe.skipIf(!hasPostgres)('rows (skipped where PostgreSQL is not installed)'
     expect(await store.swap('shop', undefined, recordAt('a'), patient())).toBe(true)
     await blocker.query('SELECT pg_advisory_unlock(1)')
     expect(await write).toBe(true)
+  })
+
+  /** Gives a function that writes the next version of a row. */
+  async function writerOn(table: string, options = {}) {
+    const store = await checked(new pg.Pool({ connectionString: server.urlOf(), ...options }), {
+      table,
+    })
+    const { id: timeline } = await store.timeline(patient())
+    let stamp: string | undefined
+    return async (text = 'row') => {
+      const next = { ...withRow(`${stamp ?? ''}a`, text), timeline }
+      const isWritten = await store.swapRows(table, stamp, next, patient())
+      if (isWritten) stamp = next.stamp
+      return isWritten
+    }
+  }
+
+  test('a write takes one round trip, and its SQL is not sent again', async () => {
+    holdClock()
+    const sent: string[] = []
+    class Recorded extends Socket {
+      _writev(chunks, done) {
+        sent.push(chunks.map(({ chunk }) => chunk).join(''))
+        super._writev(chunks, done)
+      }
+      _write(chunk, encoding, done) {
+        sent.push(String(chunk))
+        super._write(chunk, encoding, done)
+      }
+    }
+    const write = await writerOn('quick', { stream: () => new Recorded() })
+    await write()
+    await write()
+    sent.length = 0
+    expect(await write()).toBe(true)
+    expect(sent).toEqual([expect.stringMatching(/BEGIN.*EXECUTE.*COMMIT/s)])
+    expect(sent[0]).not.toContain('UPDATE')
+  })
+
+  test('a driver without pipelines writes, too', async () => {
+    class Client extends pg.Client {
+      pipeline = false
+    }
+    const write = await writerOn('older', { Client })
+    for (const text of ['a', 'b', 'c']) expect(await write(text)).toBe(true)
+    expect(await server.sql("SELECT record FROM older WHERE cluster = 'older 0'")).toEqual([
+      { record: 'c' },
+    ])
+  })
+
+  test.each([
+    ['unlogged', 'ALTER TABLE unlogged SET UNLOGGED'],
+    ['inherited', 'CREATE TABLE heir () INHERITS (inherited)'],
+    [
+      'restored',
+      `ALTER TABLE restored RENAME TO former; CREATE TABLE restored (LIKE former INCLUDING ALL);
+        INSERT INTO restored TABLE former`,
+    ],
+  ])('a prepared write notices that the table is %s', async (table, change) => {
+    holdClock()
+    const write = await writerOn(table)
+    for (let at = 0; at < 10; at += 1) await write()
+    await server.sql(change)
+    expect(await write('late').catch(() => false)).toBe(false)
+    expect(await server.sql(`SELECT FROM ${table} WHERE record = 'late'`)).toEqual([])
+  })
+
+  test('a prepared write is durable, has its timeouts, and scans no table', async () => {
+    holdClock()
+    const write = await writerOn('watched')
+    await write()
+    await server.sql(`ANALYZE watched; CREATE TABLE seen (settings text, scans bigint);
+      CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+        INSERT INTO seen VALUES (concat_ws(' ', current_setting('lock_timeout'), current_setting('statement_timeout')),
+          pg_stat_get_xact_numscans('watched'::regclass));
+        RETURN NULL; END $$;
+      CREATE FUNCTION defer() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+        SET CONSTRAINTS ALL DEFERRED; INSERT INTO later DEFAULT VALUES; RETURN NULL; END $$;
+      CREATE FUNCTION level() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+        INSERT INTO seen VALUES (current_setting('synchronous_commit'), 0); RETURN NULL; END $$;
+      CREATE TABLE later ();
+      CREATE CONSTRAINT TRIGGER level AFTER INSERT ON later INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION level();
+      CREATE TRIGGER defer AFTER UPDATE ON watched EXECUTE FUNCTION defer();
+      CREATE TRIGGER note AFTER UPDATE ON watched EXECUTE FUNCTION note()`)
+    for (let at = 0; at < 10; at += 1) await write()
+    await server.configure('synchronous_commit', 'off')
+    onTestFinished(() => server.configure('synchronous_commit', 'on'))
+    await write()
+    expect(await server.sql('SELECT DISTINCT * FROM seen ORDER BY 1')).toEqual([
+      { settings: '2s 10s', scans: '0' },
+      { settings: 'on', scans: '0' },
+    ])
   })
 
   test('a refused write keeps the only connection', async () => {

@@ -38,16 +38,23 @@ const signal = AbortSignal.timeout(120_000)
 await store.check(tracer, signal)
 const record = { stamp: 'a', text: '"s3cret"', timeline: (await store.timeline?.(signal))?.id }
 const isSwapped = await store.swap(tracer, undefined, record, signal)
+const withRows = { ...record, rows: [{ slot: 0, text: 's3cret' }] }
+const areRowsSwapped = await store.swapRows?.(`${tracer}.tickets`, undefined, withRows, signal)
 
-// One call fails at the server, and one is given up.
+// Calls fail at the server, and one is given up.
 const blocker = new Client(url)
 await blocker.connect()
 await blocker.query('BEGIN; LOCK holdfast')
 const failed = await store.read(tracer, signal).catch(String)
 const aborted = await store.swap(tracer, 'b', record, AbortSignal.timeout(300)).catch(String)
+const failedRows = await store.swapRows?.(`${tracer}.tickets`, 'a', withRows, signal).catch(String)
 await store.close()
 await blocker.end()
 
 const read = await store.read(tracer, signal)
 await store.close()
-process.on('exit', () => console.log(JSON.stringify({ isSwapped, read, failed, aborted, calls })))
+process.on('exit', () =>
+  console.log(
+    JSON.stringify({ isSwapped, areRowsSwapped, read, failed, failedRows, aborted, calls }),
+  ),
+)

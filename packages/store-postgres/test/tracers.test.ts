@@ -51,6 +51,8 @@ describe.skipIf(!hasPostgres)('tracers (skipped where PostgreSQL is not installe
       const { calls, ...results } = JSON.parse(stdout)
       expect(results).toEqual({
         isSwapped: true,
+        areRowsSwapped: true,
+        failedRows: expect.stringContaining('lock timeout'),
         read: { stamp: 'a', text: '"s3cret"' },
         failed: expect.stringContaining('lock timeout'),
         aborted: expect.stringContaining('TimeoutError'),

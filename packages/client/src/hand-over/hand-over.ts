@@ -18,7 +18,14 @@ import { partsOf } from '../lock/joint-lock.ts'
 import type { Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
-import { cancel, probeCommit, reserve, unreserve, withinLimits } from '../lock/reservation.ts'
+import {
+  cancel,
+  hasJustCommitted,
+  probeCommit,
+  reserve,
+  unreserve,
+  withinLimits,
+} from '../lock/reservation.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { repeatInAnySession } from '../session/queries.ts'
 import { textOfTicket, ticketOf } from './ticket.ts'
@@ -142,12 +149,15 @@ export async function redeem(
     throw new TypeError(`the ticket is of the lockspace ${textOfName(own)}, not ${space.name}`)
   // Saved locks may have tickets that are orphans.
   const isReserved = params.id.startsWith(reservationPrefix)
-  // `spend` cannot be undone, so a call that may give up waits out an outage here.
+  const hasLimit = (checked.signal ?? checked.timeoutMs) !== undefined
+  // `spend` cannot be undone, so the call waits out an outage here, where a limit or a shutdown may end it.
   const prepare = async (signal: AbortSignal | undefined): Promise<void> => {
     if (!isReserved || signal === undefined) return
     const probe = repeatInAnySession(
       () => context.manager.next(signal),
-      (session) => probeCommit(session, own, signal),
+      async (session) => {
+        if (hasLimit || !hasJustCommitted(session)) await probeCommit(session, own, signal)
+      },
     )
     await abortable(probe, signal)
   }

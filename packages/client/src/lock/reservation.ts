@@ -4,10 +4,10 @@
  */
 import { randomBytes } from 'node:crypto'
 import { reservationPrefix } from '@holdfast/lock-engine/internal'
-import type { Millis } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
 import { olderPeer } from '@holdfast/primitives/internal'
 import type { SessionEvent } from '@holdfast/session'
-import { delay } from '@holdfast/transport/timers'
+import { delay, performance } from '@holdfast/transport/timers'
 import { CallRefusedError, LockRefusedError, LockTimeoutError } from '../base/errors.ts'
 import { backoffMs } from '../base/retry.ts'
 import { abortable, type WaitOptions, withTimeout } from '../base/waiting.ts'
@@ -53,7 +53,7 @@ export async function reserve(
     held: lock.number,
     ...terms,
   } as const
-  const isDone = await succeeds(() => lock.home.ask(call), signal).catch((error: unknown) => {
+  const isDone = await succeeds(lock, (home) => home.ask(call), signal).catch((error: unknown) => {
     if (CallRefusedError.is(error))
       throw new LockRefusedError(lock.subject(), error.message.replace('reserve refused: ', ''))
     // This queues behind the call, so it works even if the program exits before the store is back.
@@ -71,7 +71,7 @@ export function unreserve(
   signal?: AbortSignal,
 ): Promise<boolean> {
   const call = { kind: 'unreserve', space, id, nonce: randomId() } as const
-  return succeeds(() => session.ask(call), signal)
+  return succeeds({ home: session }, (home) => home.ask(call), signal)
 }
 
 /** The longest wait for a clean-up, which then goes on in the background. */
@@ -81,6 +81,14 @@ const CANCEL_MS: Millis = 1_000
 export async function cancel({ home, resource }: LockRecord, id: string): Promise<void> {
   const ending = unreserve(home, resource.space, id).catch(() => undefined)
   await Promise.race([ending, delay(CANCEL_MS, undefined, { ref: false })])
+}
+
+/** For so long, the answer to another call tells as much as that to a probe. */
+const RECENT_MS: Millis = 20
+const committedAt = new WeakMap<Session, Instant>()
+
+export function hasJustCommitted(session: Session): boolean {
+  return performance.now() - (committedAt.get(session) ?? Number.NEGATIVE_INFINITY) < RECENT_MS
 }
 
 /** Resolves when the cluster has committed a no-op, so all members and the store answer. */
@@ -95,10 +103,15 @@ export async function probeCommit(
   })
 }
 
-async function succeeds(ask: () => Promise<Answer>, signal?: AbortSignal): Promise<boolean> {
+async function succeeds(
+  at: { readonly home: Session },
+  ask: (home: Session) => Promise<Answer>,
+  signal?: AbortSignal,
+): Promise<boolean> {
   for (let tries = 0; ; tries += 1) {
     signal?.throwIfAborted()
-    const { outcome } = await abortable(ask(), signal)
+    const { outcome } = await abortable(ask(at.home), signal)
+    if (outcome === 'done') committedAt.set(at.home, performance.now())
     if (outcome === 'unsupported') throw new CallRefusedError('reserve', OLDER_MEMBER)
     if (outcome !== 'retry') return outcome === 'done'
     await delay(backoffMs(5, tries, 5))

@@ -3,6 +3,7 @@
  * connection whose call was aborted stays open, and counts toward the limit, until the server responds.
  */
 import { EventEmitter, once } from 'node:events'
+import { sharedTimeouts } from '@holdfast/store/internal'
 import { codeOf } from '../errors.ts'
 import type { Settings } from '../settings.ts'
 import { type Link, logIn, newLink, probeServer } from './login.ts'
@@ -34,6 +35,7 @@ export class Connections {
   /** Oldest first. */
   readonly #open = new Set<Connection>()
   readonly #capacity = new EventEmitter()
+  readonly #idleTimeout = sharedTimeouts()
   #kept: Connection | undefined
   #busy: Connection | undefined
   #dialedMs = 0
@@ -183,7 +185,7 @@ export class Connections {
     for (const older of idle) this.#end(older)
     if (youngest !== connection) return
     this.#kept = connection
-    setIdleTimer(connection, IDLE_MS, () => this.#end(connection))
+    setIdleTimer(connection, this.#idleTimeout(IDLE_MS), () => this.#end(connection))
     this.#capacity.emit('change')
   }
 
@@ -207,7 +209,7 @@ export class Connections {
   }
 
   #linger(connection: Connection): void {
-    setIdleTimer(connection, LOST_MS[connection.operation], () => {
+    setIdleTimer(connection, AbortSignal.timeout(LOST_MS[connection.operation]), () => {
       const [oldest] = this.#open
       if (connection !== oldest) this.#drop(connection)
     })
@@ -240,8 +242,7 @@ function nowMs(): number {
  * Sets the single timer of an unused connection. Neither keeps the process alive, and fake timers do not
  * affect it.
  */
-function setIdleTimer(connection: Connection, ms: number, then: () => void): void {
-  const timer = AbortSignal.timeout(ms)
+function setIdleTimer(connection: Connection, timer: AbortSignal, then: () => void): void {
   timer.addEventListener('abort', then)
   connection.stopTimer?.()
   connection.stopTimer = (): void => timer.removeEventListener('abort', then)

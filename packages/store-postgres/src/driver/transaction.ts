@@ -1,16 +1,27 @@
 /** Sends all statements of a transaction together with its COMMIT, so that no lock ever waits for this process. */
-import type { Client } from 'pg'
+import type { Client, QueryArrayResult } from 'pg'
 
 /** SQL without parameters, which multi-statement queries do not support. A query returns one JSON column. */
 export type Statement = string
 
 /** In a statement, the `secret` of its transaction. */
 export const SECRET = "current_setting('holdfast.secret')"
+/** Traces and pg_stat_activity show the SQL, so the secret goes ahead as a parameter. That takes no lock. */
+const SET_SECRET = "SELECT FROM set_config('holdfast.secret', $1, true)"
+
+/** A statement whose text stays the same, but for some values. */
+interface Template {
+  readonly values: readonly (string | undefined)[]
+  /** Takes SQL for each of the values. */
+  text(values: readonly string[]): Statement
+}
 
 export interface Transaction {
   readonly operation: 'read' | 'write'
   readonly statements: readonly Statement[]
   readonly secret?: string | undefined
+  /** The last statement of a write that is frequent. It must fail on an empty `secret`. */
+  readonly template?: Template
   /** Replaces the default timeout of each statement. */
   readonly timeoutMs?: number
 }
@@ -56,23 +67,83 @@ export function literal(value: string | undefined): string {
  * standby. The server then reports success with a warning, although a failover would lose the write.
  */
 export async function transact(client: Client, transaction: Transaction): Promise<unknown[]> {
-  const { operation, statements, secret } = transaction
-  const isWrite = operation === 'write'
-  const all = [...statements, ...(isWrite ? [DURABLE] : []), 'COMMIT']
-  if (secret === undefined) all.unshift(opening(transaction))
-  else {
-    // Traces and pg_stat_activity show the SQL, so the secret goes ahead as a parameter. That takes no lock.
-    await client.query(opening(transaction))
-    await client.query("SELECT FROM set_config('holdfast.secret', $1, true)", [secret])
-  }
   let warning: string | undefined
   const onNotice = (notice: Notice): void => {
     if (isCancelledWait(notice)) warning = notice.message
   }
   client.on('notice', onNotice)
-  const results = await client
-    .query<string[]>({ text: all.join(';\n'), ...AS_TEXT })
-    .finally(() => client.off('notice', onNotice))
-  if (isWrite && warning !== undefined) throw new Error(warning)
+  const results = await send(client, transaction).finally(() => client.off('notice', onNotice))
+  if (transaction.operation === 'write' && warning !== undefined) throw new Error(warning)
   return [results].flat().flatMap(({ rows }) => rows.flat().map((json) => JSON.parse(json)))
+}
+
+type Results = Promise<QueryArrayResult<string[]>>
+
+async function send(client: Client, transaction: Transaction): Results {
+  const { operation, statements, secret, template } = transaction
+  if (template && (await ownsBackend(client, transaction)))
+    return await sendPrepared(client, transaction, template)
+  const all = [...statements]
+  if (template) all.push(template.text(template.values.map(literal)))
+  if (operation === 'write') all.push(DURABLE)
+  if (secret === undefined) return await commit(client, [opening(transaction), ...all])
+  return await sendInTurn(client, transaction, all)
+}
+
+async function sendInTurn(client: Client, transaction: Transaction, all: Statement[]): Results {
+  await client.query(opening(transaction))
+  await client.query(SET_SECRET, [transaction.secret])
+  return await commit(client, all)
+}
+
+/** Takes one round trip. If the opening fails, the transaction is aborted, or else the secret is gone. */
+async function sendAtOnce(client: Client, transaction: Transaction, all: Statement[]): Results {
+  const { stream } = client.connection
+  stream.cork()
+  const first = [client.query(opening(transaction)), client.query(SET_SECRET, [transaction.secret])]
+  const last = commit(client, all)
+  stream.uncork()
+  for (const end of await Promise.allSettled([...first, last]))
+    if (end.status === 'rejected') throw end.reason
+  return await last
+}
+
+function commit(client: Client, statements: readonly Statement[]): Results {
+  return client.query<string[]>({ text: [...statements, 'COMMIT'].join(';\n'), ...AS_TEXT })
+}
+
+const isOwnBackend = new WeakMap<Client, boolean>()
+
+/** False behind a pooler, which makes up the process id. Its backends change, and others use them, too. */
+async function ownsBackend(client: Client, transaction: Transaction): Promise<boolean> {
+  if (!isOwnBackend.has(client)) {
+    const results = await commit(client, [opening(transaction), 'SELECT pg_backend_pid()'])
+    const pid = [results].flat().flatMap(({ rows }) => rows.flat())[0]
+    isOwnBackend.set(client, Number(pid) === Object(client).processID)
+  }
+  return isOwnBackend.get(client) === true
+}
+
+/** The statement that each backend is known to have prepared. */
+const preparedOn = new WeakMap<Client, Statement>()
+
+/**
+ * `EXECUTE` shares one message with its COMMIT. The protocol's own prepared statements take several, and a
+ * network that fails between them would leave a row locked beyond any timeout.
+ */
+async function sendPrepared(client: Client, transaction: Transaction, template: Template): Results {
+  const { values } = template
+  const text = template.text(values.map((_, at) => `$${at + 1}`))
+  // The plan must still be good when a small table has grown.
+  const all = [...transaction.statements, 'SET LOCAL enable_seqscan = off']
+  if (preparedOn.get(client) !== text) {
+    const definition = `PREPARE holdfast_write (${values.map(() => 'text')}) AS ${text}`
+    all.push('DEALLOCATE ALL', definition, `PREPARE holdfast_durable AS ${DURABLE}`)
+  }
+  all.push(`EXECUTE holdfast_write (${values.map(literal)})`, 'EXECUTE holdfast_durable')
+  preparedOn.delete(client)
+  const sendAll = Object(client).pipeline === true ? sendAtOnce : sendInTurn
+  const results = await sendAll(client, transaction, all)
+  preparedOn.set(client, text)
+  return results
 }

@@ -13,7 +13,7 @@ import { formatRefusal, type ProcessId } from '@holdfast/membership/internal'
 import { defined } from '@holdfast/primitives/internal'
 import type { Store } from '@holdfast/store'
 import { reachableHost } from '@holdfast/store/internal/own-place'
-import { openRegister } from '@holdfast/store/register'
+import { openRegister, type PeerKeys } from '@holdfast/store/register'
 import { isLoopback } from '@holdfast/transport-ws/internal'
 import type { JoinOptions } from './options.ts'
 
@@ -21,8 +21,7 @@ export interface Backing {
   /** The host at which the other members reach this one. */
   readonly host: string
   readonly votes: number
-  /** The secret that a store keeps for its members. */
-  readonly secret?: () => string
+  readonly peerKeys?: PeerKeys
   /** The options for the next incarnation that depend on the agreement backend. */
   options(): Omit<MembershipOptions, 'cluster' | 'self' | 'random'>
   /** Executes a store or disk output and returns its result; `undefined` for other outputs. */
@@ -45,7 +44,7 @@ export async function storeBacking(
   return {
     host,
     votes: 0,
-    secret: register.secret,
+    peerKeys: register.peerKeys,
     options: () => ({
       store: defined<StoreOptions>({ outageMs, aloneMs, exclusiveName }),
       genesis: [],

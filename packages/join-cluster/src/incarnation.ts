@@ -24,7 +24,6 @@ import { isWildcard } from '@holdfast/store/internal/own-place'
 import { createPacketCodec, type PeerIdentity, type Transport } from '@holdfast/transport'
 import { delay } from '@holdfast/transport/timers'
 import { webSocketTransport } from '@holdfast/transport-ws'
-import { isLoopback } from '@holdfast/transport-ws/internal'
 import type { Backing } from './backing.ts'
 import type { JoinOptions } from './options.ts'
 import { clusterView } from './view.ts'
@@ -46,7 +45,7 @@ export async function startIncarnation(
   backing: Backing,
 ): Promise<MemberIncarnation> {
   const { cluster, name: node, listen = {}, peerToken, tls } = options
-  const { host, secret } = backing
+  const { host, peerKeys } = backing
   const identity: PeerIdentity = {
     cluster,
     node,
@@ -56,13 +55,9 @@ export async function startIncarnation(
   const transport = webSocketTransport({
     identity,
     listen: { host: listen.host ?? host, port: listen.port ?? 0 },
-    tokens: {
-      get peer(): string {
-        return peerToken ?? secret?.() ?? ''
-      },
-    },
+    tokens: peerToken === undefined ? {} : { peer: peerToken },
     ...(tls && { tls }),
-    ...(secret && !isLoopback(host) && { sharedKey: secret }),
+    peerKeys,
   })
   const url = new URL(await transport.listen())
   if (isWildcard(listen.host ?? '')) url.hostname = host.includes(':') ? `[${host}]` : host

@@ -39,7 +39,7 @@ export interface JoinOptions extends StoreOptions {
   readonly listen?: { readonly host?: string; readonly port?: number }
   /** The address that others dial, if it is not the one that the process listens on. */
   readonly advertise?: string
-  /** The secret of the members, at least 16 characters. Default with a store: one that the store keeps. */
+  /** The secret of the members, at least 16 characters. With a store they need none: it lists their public keys. */
   readonly peerToken?: string
   /** Certificates. Without a store they are needed beyond loopback. */
   readonly tls?: TlsSettings

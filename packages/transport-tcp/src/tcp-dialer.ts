@@ -12,6 +12,7 @@ import {
   lookupInTurn,
   SUBPROTOCOLS,
   socketPathOf,
+  withKey,
 } from '@holdfast/transport/internal/sockets'
 import { FrameReader, framed } from './frames.ts'
 import { type Handshake, REFUSED, runHandshake, textFrame, textOf } from './handshake.ts'
@@ -37,7 +38,8 @@ export function dialTcp(dial: Dial): void {
   )
 }
 
-function connectTo({ target: { address }, options }: Dial, reader: FrameReader): Socket {
+function connectTo(dial: Dial, reader: FrameReader): Socket {
+  const { address } = dial.target
   shared ??= Buffer.allocUnsafeSlow(65_536)
   const callback = (count: number, bytes: Uint8Array): boolean => {
     reader.read(Buffer.from(bytes.subarray(0, count)))
@@ -57,13 +59,13 @@ function connectTo({ target: { address }, options }: Dial, reader: FrameReader):
   return connectSecurely({
     ...endpoint,
     ...name,
-    ...dialerTls(options),
+    ...dialerTls(dial),
     minVersion: 'TLSv1.3',
   }).setNoDelay()
 }
 
 function* dialerHandshake(socket: Socket, reader: FrameReader, dial: Dial): Handshake {
-  const { identity, tokens } = dial.options
+  const { identity } = dial.options
   const { address, node } = dial.target
   const fail = (text: string, otherwise: string): void => {
     const [word, status, ...reason] = text.split(' ')
@@ -75,9 +77,14 @@ function* dialerHandshake(socket: Socket, reader: FrameReader, dial: Dial): Hand
   }
   socket.write(textFrame(SUBPROTOCOLS[identity.role]))
   const challenge = textOf(yield)
-  const own = answerChallenge(challenge, tokens[identity.role] ?? '')
+  const own = answerChallenge(challenge, dial.token ?? '')
   if (own === undefined) return fail(challenge, WRONG_PROTOCOL)
-  socket.write(Buffer.concat([textFrame(own.authorization), framed(helloFrame(identity, node))]))
+  socket.write(
+    Buffer.concat([
+      textFrame(withKey(own.authorization, dial.publicKey)),
+      framed(helloFrame(identity, node)),
+    ]),
+  )
   const welcome = textOf(yield)
   const [, proof, ends] = welcome.split(' ')
   if (!own.isRight(proof)) return fail(welcome, 'the other side does not know the token')

@@ -36,12 +36,16 @@ function* admit(socket: Socket, reader: FrameReader, acceptor: Door, side: Side)
   const role = roleOf(textOf(yield))
   if (role === undefined) return refuse(400, 'no known subprotocol was asked for')
   socket.write(textFrame(acceptor.challenges.issue()))
-  const verdict = acceptor.admit(socket, role, textOf(yield))
-  if (!verdict.ok) return refuse(verdict.status, verdict.reason)
-  const { reply, remote } = acceptor.greet(socket, yield, verdict)
-  const ends = endsAtListener(socket, side.options.socketPath)
-  socket.write(Buffer.concat([textFrame(WELCOME, verdict.proof, ends), framed(reply)]))
-  if (remote === undefined) return void socket.end()
-  const facts = { remote, dialed: false, tokenName: verdict.tokenName }
-  side.open(socket, createTcpChannel(socket, reader, side.limits, facts))
+  const admitted = acceptor.admit(socket, role, textOf(yield))
+  if (!admitted.ok) return refuse(admitted.status, admitted.reason)
+  const hello = yield
+  acceptor.confirm(socket, admitted, (verdict) => {
+    if (!verdict.ok) return refuse(verdict.status, verdict.reason)
+    const { reply, remote } = acceptor.greet(socket, hello, verdict)
+    const ends = endsAtListener(socket, side.options.socketPath)
+    socket.write(Buffer.concat([textFrame(WELCOME, verdict.proof, ends), framed(reply)]))
+    if (remote === undefined) return void socket.end()
+    const facts = { remote, dialed: false, tokenName: verdict.tokenName }
+    side.open(socket, createTcpChannel(socket, reader, side.limits, facts))
+  })
 }

@@ -10,6 +10,7 @@ import {
   isDirect,
   lookupInTurn,
   SUBPROTOCOLS,
+  withKey,
 } from '@holdfast/transport/internal/sockets'
 import type { ClientOptions, WebSocket } from 'ws'
 import { ENDS_HEADER, failureOfResponse, PROOF_HEADER, solveChallenge } from './handshake.ts'
@@ -18,21 +19,22 @@ import { wsLibrary } from './ws-library.ts'
 import { type SocketSettings, socketSettings } from './ws-settings.ts'
 
 export async function dialWebSocket(dial: Dial): Promise<void> {
-  const { options, target, abandoned } = dial
+  const { options, target, token, publicKey, abandoned } = dial
   const { address } = target
   const { role } = options.identity
-  const token = options.tokens[role]
   const { WebSocket } = wsLibrary()
   // The token itself is sent only after the listener has shown a certificate, or the shared key.
   const isPlaintext = new URL(address).protocol === 'ws:'
   const solved =
     token !== undefined && isPlaintext ? await solveChallenge(address, token, abandoned) : undefined
   if (abandoned.aborted) return
+  const authorization =
+    token === undefined ? token : (solved?.answer.authorization ?? bearer(token))
   const webSocket = new WebSocket(address, [SUBPROTOCOLS[role]], {
     ...clientOptions(dial),
-    ...(solved === undefined
-      ? { headers: token === undefined ? {} : { authorization: bearer(token) } }
-      : { headers: { authorization: solved.answer.authorization }, agent: solved.agent }),
+    headers:
+      authorization === undefined ? {} : { authorization: withKey(authorization, publicKey) },
+    ...(solved && { agent: solved.agent }),
   })
   abandoned.addEventListener('abort', () => webSocket.terminate(), { once: true })
   dial.track(webSocket, () => webSocket.terminate())
@@ -77,8 +79,9 @@ function runHandshake(webSocket: WebSocket, dial: Dial, own: Answer | undefined)
   })
 }
 
-function clientOptions({ options, limits, target }: Dial): ClientOptions & SocketSettings {
+function clientOptions(dial: Dial): ClientOptions & SocketSettings {
+  const { limits, target } = dial
   // The types of `ws` know only some of the options that it passes on to the socket.
-  const passedOn: object = { ...dialerTls(options), lookup: lookupInTurn(target.address) }
+  const passedOn: object = { ...dialerTls(dial), lookup: lookupInTurn(target.address) }
   return { ...socketSettings(limits), followRedirects: false, ...passedOn }
 }

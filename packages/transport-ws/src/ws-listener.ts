@@ -50,16 +50,17 @@ export function serveWebSockets(acceptor: Door, side: Side): (socket: Socket) =>
   })
   server.on('upgrade', (request, stream, head) => {
     const { socket } = request
-    const verdict = authorizeUpgrade(request, acceptor, isLoopbackOnly)
-    if (!verdict.ok) {
-      acceptor.report(socket, verdict.reason)
-      stream.end(httpRefusal(verdict.status, verdict.reason), () => stream.destroy())
-      return
-    }
-    if (verdict.proof !== undefined) proofs.set(request, verdict.proof)
-    upgrader.handleUpgrade(request, stream, head, (webSocket) =>
-      awaitHello(acceptor, side, { webSocket, socket, admitted: verdict }),
-    )
+    acceptor.confirm(socket, authorizeUpgrade(request, acceptor, isLoopbackOnly), (verdict) => {
+      if (!verdict.ok) {
+        acceptor.report(socket, verdict.reason)
+        stream.end(httpRefusal(verdict.status, verdict.reason), () => stream.destroy())
+        return
+      }
+      if (verdict.proof !== undefined) proofs.set(request, verdict.proof)
+      upgrader.handleUpgrade(request, stream, head, (webSocket) =>
+        awaitHello(acceptor, side, { webSocket, socket, admitted: verdict }),
+      )
+    })
   })
   // A broken request ends its socket, and nothing else.
   server.on('clientError', (_error, socket) => socket.destroy())

@@ -17,7 +17,7 @@ import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { find, newFolder } from '../stores/servers.ts'
 import { SOURCE, watch } from '../support/running.ts'
 import { checkOut, REPOSITORY } from './checkout.ts'
-import { STORES } from './stores.ts'
+import { recordIn, STORES } from './stores.ts'
 
 const FIXTURES = join(import.meta.dirname, 'fixtures')
 const ENDS = { stopped: 'SIGTERM', killed: 'SIGKILL' }
@@ -125,6 +125,7 @@ for (const { kind, programs, start: startStore } of STORES) {
       await using cluster = await connect(address, { token })
       const space = cluster.lockspace('old')
       expect((await space.acquire('held')).token).toBeGreaterThan(BigInt(left.token))
+      expect(await recordIn(url)).not.toHaveProperty('secret')
       // Before 1a3c78a2, tickets and markers were orphans, which no store had.
       if (['290adb28', '70b42f09'].includes(release)) return
       expect(await isMarked(space, left)).toBe(true)

@@ -3,11 +3,21 @@ import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
+import { storeAt } from '@holdfast/node/internal/daemon'
 import { KUBERNETES_PROGRAMS, KubernetesServer } from '@holdfast/servers'
 import { onTestFinished } from 'vitest'
 import { newFolder, startEtcdCluster, startPostgres, urlAt } from '../stores/servers.ts'
 
 const read = (file: string) => readFileSync(file, 'utf8')
+
+export async function recordIn(url: string) {
+  const [store, { signal }] = [await storeAt(url), new AbortController()]
+  try {
+    return JSON.parse((await store.read('holdfast', signal)).text)
+  } finally {
+    await store.close()
+  }
+}
 
 function sqlite() {
   return (name: string) => {

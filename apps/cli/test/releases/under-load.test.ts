@@ -13,6 +13,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest'
 import { needs, newFolder, startEtcdCluster, startPostgres, urlAt } from '../stores/servers.ts'
 import { isOnDemand, SOURCE, watch } from '../support/running.ts'
 import { checkOut, hasCommit, REPOSITORY } from './checkout.ts'
+import { recordIn } from './stores.ts'
 
 const token = 'a-token-for-the-clients'
 const peerToken = 'a-token-for-the-nodes'
@@ -76,17 +77,47 @@ const NODES = {
     })
     return { stop: async () => expect(child.kill() && (await ended)).toMatchObject({ code: 0 }) }
   },
-  replicas(trial, checkout: string, { port, ...settings }) {
+  replicas(trial, checkout: string, { port, host = '127.0.0.1', ...settings }) {
     const tokens = { clientToken: token, ...(settings.peers && { peerToken }) }
-    const node = { ...settings, ...tokens, listen: { host: '127.0.0.1', port } }
+    const node = { ...settings, ...tokens, listen: { host, port } }
     trial.replicas += 1
     return startProgram(trial, { checkout, name: `replica-${trial.replicas}`, node })
   },
 }
 
-/** Each node in turn, then one back and forth again, while an old program pauses for most of its session timeout. */
-async function steps({ nodes, restart, work, released, old, hasTimeout }): Promise<void> {
-  for (const at of nodes.keys()) await restart(at)
+/** Dials the members as a node of 0.4.0 does, with the secret in today's record. Returns the check that it is useless. */
+async function holdSecret(store: string): Promise<() => Promise<void>> {
+  const { webSocketTransport } = await import(`${REPOSITORY}/packages/transport-ws/src/index.ts`)
+  const { secret, view } = await recordIn(store)
+  const transport = webSocketTransport({
+    identity: { cluster: 'holdfast', node: 'reader', incarnation: 'f'.repeat(16), role: 'peer' },
+    tokens: { peer: secret },
+    sharedKey: () => secret,
+  })
+  onTestFinished(() => transport.close())
+  let open = 0
+  for (const { address } of view.members) {
+    const channel = await transport.dial({ address })
+    open += 1
+    channel.receive({ onFrame: () => undefined, onClose: () => (open -= 1) })
+  }
+  return async () => {
+    await expect.poll(() => recordIn(store)).toMatchObject({ format: 3, keys: [{}, {}, {}] })
+    expect(JSON.stringify(await recordIn(store))).not.toContain(secret)
+    await expect.poll(() => open).toBe(0)
+    for (const { address } of view.members)
+      await expect(transport.dial({ address })).rejects.toThrow(/401|retired|handshake failure/)
+  }
+}
+
+/** Each node in turn, the first one back and forth again. Then an old program pauses for most of its session timeout. */
+async function steps({ nodes, restart, work, released, old, hasTimeout, store }): Promise<void> {
+  await restart(0)
+  await restart(0, released)
+  for (const at of [...nodes.keys()].slice(0, -1)) await restart(at)
+  const expectSecretUseless = store && (await holdSecret(store))
+  await restart(nodes.length - 1)
+  await expectSecretUseless?.()
   await work()
   if (hasTimeout) {
     old.child.kill('SIGSTOP')
@@ -94,8 +125,6 @@ async function steps({ nodes, restart, work, released, old, hasTimeout }): Promi
     old.child.kill('SIGCONT')
     await work()
   }
-  await restart(0, released)
-  await restart(0)
 }
 
 async function upgrade(trial, released: string, startNode, settings): Promise<void> {
@@ -134,7 +163,7 @@ async function upgrade(trial, released: string, startNode, settings): Promise<vo
   }
 
   const hasTimeout = (await holdfast(settings[0].port, 'timing')).includes('sessionTimeoutMs')
-  await steps({ nodes, restart, work, released, old, hasTimeout })
+  await steps({ nodes, restart, work, released, old, hasTimeout, store: settings[0].store })
   await work()
 
   await redeemAll()
@@ -218,6 +247,8 @@ describe.runIf(isOnDemand && hasCommit(RELEASE))(
         await annotate(`${trial.holds.length} holds`)
       }
     const sqlite = () => onStore(`sqlite:${join(newFolder(), 'holdfast.db')}`)
+    // A node takes this short form of 127.0.0.2 for an address that other machines reach.
+    const withTls = () => onStore(`sqlite:${join(newFolder(), 'holdfast.db')}`, { host: '127.2' })
     const postgres = async () => onStore(urlAt((await startPostgres()).port))
     const etcd = async () => onStore((await startEtcdCluster(['e1'])).url, { timing: 'wan' })
     const alone = async () => [
@@ -230,6 +261,7 @@ describe.runIf(isOnDemand && hasCommit(RELEASE))(
       needs('initdb')(`${kind} on PostgreSQL`, trialOf(startNode, postgres))
       needs('etcd', 'openssl')(`${kind} on etcd`, trialOf(startNode, etcd))
     }
+    needs('ip')('replicas with TLS between them', trialOf(NODES.replicas, withTls))
     const newRole = () => onKubernetes('holdfast holdfast.tickets')
     const oldRole = () => onKubernetes('holdfast')
     needs(...KUBERNETES_PROGRAMS)('daemons on Kubernetes', trialOf(NODES.daemons, newRole))

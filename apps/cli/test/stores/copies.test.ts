@@ -54,8 +54,8 @@ describe('skipped where PostgreSQL is not installed', () => {
       expect(staging.facts('founded-over')).toMatchObject([
         { nodes: ['a', 'b', 'c'], isCopy: true },
       ])
-      const secrets = [url, stagingUrl, twinUrl].map((place) => recordIn(place).secret)
-      expect(new Set(secrets).size).toBe(3)
+      const ids = [url, stagingUrl, twinUrl].map((place) => recordIn(place).view.clusterId)
+      expect(new Set(ids).size).toBe(3)
       await deploy(service)
       service.expectNoHarm()
       service.expectOneHolder()
@@ -67,12 +67,12 @@ describe('skipped where PostgreSQL is not installed', () => {
     async () => {
       const { url, service, run, sql, recordIn } = await startProduction([{}])
       run('pg_dump', '-Fc', '-f', 'dump', url)
-      const retired = recordIn().secret
+      const retired = recordIn().view.clusterId
       await service.running[0].stop('SIGKILL')
       for (let added = 0; added < 3; added += 1) service.add()
       await service.goesOn()
-      const { secret } = recordIn()
-      expect(secret).not.toBe(retired)
+      const { clusterId } = recordIn().view
+      expect(clusterId).not.toBe(retired)
       for (let restores = 0; restores < 3; restores += 1) {
         run('pg_restore', '--clean', '-d', url, 'dump')
         service.add()
@@ -82,8 +82,8 @@ describe('skipped where PostgreSQL is not installed', () => {
       }
       expect([
         sql("SELECT count(*) FROM holdfast WHERE cluster NOT LIKE '%.%'"),
-        recordIn().secret,
-      ]).toEqual(['1', secret])
+        recordIn().view.clusterId,
+      ]).toEqual(['1', clusterId])
       service.expectNoHarm()
       service.expectOneHolder()
     },

@@ -136,8 +136,8 @@ const templates: TemplatesByKind = {
   }),
   'founded-over': info(({ nodes, isCopy }) =>
     isCopy
-      ? `has bootstrapped its own cluster, with its own secret: its store looks like a copy of that of ${nodes.join(', ')}`
-      : `has bootstrapped its own cluster, with its own secret: ${nodes.join(', ')} had stopped writing to its store`,
+      ? `has bootstrapped its own cluster: its store looks like a copy of that of ${nodes.join(', ')}`
+      : `has bootstrapped its own cluster: ${nodes.join(', ')} had stopped writing to its store`,
   ),
   outgrown: warn(
     ({ voters }) =>

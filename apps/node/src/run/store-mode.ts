@@ -33,8 +33,8 @@ export async function registerOf({
 }
 
 /**
- * The WebSocket transport of a node whose peers authenticate with the shared secret in the store. Beyond
- * loopback and without user-supplied certificates, that secret also keys their TLS. Clients do not have it,
+ * The WebSocket transport of a node whose peers authenticate by their public keys in the store. Beyond
+ * loopback and without user-supplied certificates, their TLS also rests on these keys. Clients have none,
  * so they connect over loopback.
  */
 export class StoreTransport implements RenewableTransport {
@@ -94,19 +94,14 @@ export class StoreTransport implements RenewableTransport {
   }
 
   #create(host: string, port: number, secure?: RenewableTransport): RenewableTransport {
-    const { peerToken, tls } = this.#options
-    const { secret } = this.#register
+    const { peerToken } = this.#options
     const { advertise: _, tokens, ...rest } = transportOptions(this.#options, this.local)
+    const { peer: _random, ...others } = tokens
     const options = {
       ...rest,
       listen: { host, port },
-      tokens: {
-        ...tokens,
-        get peer(): string {
-          return peerToken ?? secret()
-        },
-      },
-      ...(tls === undefined && !isLoopback(host) && { sharedKey: secret }),
+      tokens: peerToken === undefined ? others : tokens,
+      peerKeys: this.#register.peerKeys,
     }
     const transport = bothProtocols(options, false, secure)
     transport.onChannel((channel) => this.#accept(channel))

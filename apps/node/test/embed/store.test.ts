@@ -96,7 +96,7 @@ test('a node waits for a store that is away, and says so', async () => {
 })
 
 test.each([
-  ['{"format":3,"secret":"hush"}', 'has format 3'],
+  ['{"format":4,"secret":"hush"}', 'has format 4'],
   ['{"secret":"hush"', 'is damaged'],
 ])('the record %s gets a sentence, and stays', async (text, sentence) => {
   const store = await newStore()

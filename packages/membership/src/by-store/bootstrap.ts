@@ -14,9 +14,8 @@
  * shows that it may have lost writes, the process always waits for the outage time (`failover.ts`). So does
  * a former member, unless it can show that its cluster is over (`../register/former-membership.ts`).
  *
- * The store may also be a copy whose members keep running on the original. So the view gets a new cluster id,
- * and with it a new secret. Only a process that sees the members' writes and takes a slot among them keeps
- * the id.
+ * The store may also be a copy whose members keep running on the original. So the view gets a new cluster id.
+ * Only a process that sees the members' writes and takes a slot among them keeps the id.
  */
 
 import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'

@@ -49,7 +49,7 @@ import { onResponse, timeOutRequest } from './responses.ts'
 import { initialVisibility, type StoreState } from './store-state.ts'
 import { reportWait, storeStatus } from './store-status.ts'
 import { adoptTimeline, noteTimelineOf } from './timeline.ts'
-import { noteVisibilityOf, probeFirst, screen } from './write-visibility.ts'
+import { noteVisibilityOf, onRefusal, probeFirst, screen } from './write-visibility.ts'
 export function startByStore(options: MembershipOptions, now: Instant): StoreState {
   const memory = { storageId: undefined, promised: undefined, accepted: undefined, view: undefined }
   const state: StoreState = Object.assign(commonState(options, memory, undefined, now), {
@@ -135,6 +135,7 @@ const byStore: Agreement<StoreState> = {
   take(state, input) {
     if (state.life.ended) return
     if (input.kind === 'register-answer') {
+      onRefusal(state, input)
       onResponse(state, input)
       onTableResponse(state, input)
     }

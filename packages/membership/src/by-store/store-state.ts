@@ -88,8 +88,10 @@ interface WriteVisibility {
   isProven: boolean
   /** The sequence number in the leader's reply to this process's probe. */
   awaited: { readonly serial: number; readonly at: Instant } | undefined
-  /** When the last such reply arrived. */
+  /** When the last such reply arrived, or the last refusal that stands for one. */
   answeredAt?: Instant
+  /** When the first such refusal arrived. */
+  refusedAt?: Instant
   /** When the last message from a member arrived, while visibility is unproven. */
   heardAt: Instant | undefined
   /** The sequence number of the latest acknowledged write known to this process. */

@@ -2,7 +2,7 @@
  * Detects copies of the store.
  *
  * Invariant: a process is a member only while the members' writes are visible in its own store. A copied
- * database has the members' addresses and secret. If a node on the copy could join, two members could each
+ * database has the members' addresses and keys. If a node on the copy could join, two members could each
  * win a compare-and-swap in their own database, and decide different views for one epoch.
  *
  * So writes carry increasing sequence numbers (`serial`), and members announce the latest. A read that starts
@@ -11,7 +11,7 @@
  * - A joining node sends a probe (`knock`). The leader writes, and replies with the sequence number. No copy
  *   made before the probe has that write. Until the node has read it, it exchanges no other messages with the
  *   members. If the record was written under another store address, the node does not even probe until it has
- *   seen a write.
+ *   seen a write. Members refuse the connection of a node whose key went to a copy, which counts as their reply.
  * - A member reads periodically, and before it writes on top of another member's write. If its store lacks
  *   the latest write, it is *behind*: it writes nothing, and stops before a joining node could take over in
  *   its store.
@@ -23,6 +23,7 @@
 
 import type { NodeName } from '@holdfast/primitives'
 import { olderPeer } from '@holdfast/primitives/internal'
+import type { RegisterAnswer } from '../model/inputs.ts'
 import { PENDING_JOINS_MAX } from '../model/limits.ts'
 import type { MembershipMessage, MessageBody, MessageOf } from '../model/messages.ts'
 import { type SharedRecord, serialOf } from '../model/shared-record.ts'
@@ -79,7 +80,7 @@ export function isOnCopy(state: StoreState): boolean {
   if (visibility.isProven) return false
   if (mayBeRelocatedCopy(state))
     return now - (register.found?.since ?? now) > 2 * keepaliveMs(state.given)
-  return now - (visibility.awaited?.at ?? now) > 2 * timing.heartbeatMs
+  return now - (visibility.awaited?.at ?? visibility.refusedAt ?? now) > 2 * timing.heartbeatMs
 }
 
 /**
@@ -103,8 +104,9 @@ export function probeFirst(state: StoreState, node: NodeName): boolean {
 }
 
 /** One reply is enough, except for a former member: it must start no cluster while the others write. */
-function isProbeDue({ visibility: { answeredAt }, deaths, given, now }: StoreState): boolean {
-  if (answeredAt === undefined) return true
+function isProbeDue({ visibility, deaths, given, now }: StoreState): boolean {
+  const { awaited, answeredAt = now } = visibility
+  if (awaited === undefined) return true
   const isFormerMember = (deaths.formerCluster ?? deaths.formerSince) !== undefined
   return isFormerMember && now >= answeredAt + keepaliveMs(given)
 }
@@ -161,6 +163,15 @@ function onWritten(state: StoreState, { knocker, serial }: MessageOf<'written'>)
   visibility.awaited = { serial, at: now }
   visibility.readAt = now
   register.notBefore = now
+}
+
+/** A probe has not got through, and yet has shown that a member runs. */
+export function onRefusal({ visibility, now }: StoreState, { refusal }: RegisterAnswer): void {
+  if (refusal === undefined || visibility.isProven) return
+  visibility.heardAt = now
+  if (refusal === 'unchecked') return
+  visibility.answeredAt = now
+  visibility.refusedAt ??= now
 }
 
 // --- member ---

@@ -51,6 +51,11 @@ export type RegisterAnswer = {
   readonly timeOfDay?: number
   /** The entries of the journal, if the request has asked for them. */
   readonly journal?: readonly JournalEntry[]
+  /**
+   * Present if a member has refused a connection of this process since the last answer. `unlisted`: its store lacks the
+   * key that this process has written. `unchecked`: it could not read its store in time.
+   */
+  readonly refusal?: 'unlisted' | 'unchecked'
 } & (
   | /** The store has replaced the record, and only a change of its timeline can undo that. */
   { readonly outcome: 'swapped' }

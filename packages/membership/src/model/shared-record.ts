@@ -7,13 +7,14 @@ import type { View } from './view.ts'
 /**
  * A new optional field keeps the number, and any other change takes the next. Format 2 has the same fields, and
  * marks a vacant record with a session timeout, or with items in a table. 0.3.0 ignores the protocol version of a vacant record, and would
- * grant at once, while extended session leases or tickets still run.
+ * grant at once, while extended session leases or tickets still run. Format 3 has the members' public keys in place of
+ * their shared secret. The register adds those, and that number (`../register/public-keys.ts`).
  */
-const FORMATS: readonly SharedRecord['format'][] = [1, 2]
+const FORMATS: readonly SharedRecord['format'][] = [1, 2, 3]
 
 /** The one record that a cluster keeps in a store. It is plain JSON. */
 export interface SharedRecord {
-  readonly format: 1 | 2
+  readonly format: 1 | 2 | 3
   /**
    * The version that a compare-and-swap compares, new with each write: 32 random characters, then the write's
    * sequence number.
@@ -85,7 +86,7 @@ export function sharedRecordRefusal(value: unknown): string | undefined {
   const { format } = Object(value) as { readonly format?: unknown }
   if (typeof format === 'number' && !FORMATS.some((known) => known === format)) {
     return (
-      `the record in the store has format ${format}, and this release reads format ${FORMATS.join(' or ')}: ` +
+      `the record in the store has format ${format}, and this release reads up to format ${FORMATS.at(-1)}: ` +
       'run the release that wrote it, or give this cluster another name'
     )
   }

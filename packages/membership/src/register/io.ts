@@ -39,7 +39,8 @@ export interface Host {
    */
   readonly mark: (() => string) | undefined
   readonly tableSupport: TableSupport
-  newSecret(): string
+  /** Replaces the key pair of this process, and returns the public key. */
+  newKey(): string
   newStamp(): string
   /** A hash of 16 letters and digits. */
   digest(text: string): string

@@ -2,17 +2,20 @@
  * Answers the state machine's requests: reads and swaps the record, and adds what this host knows about it and
  * about its members' deaths. One register serves all incarnations of a process. It does no I/O itself (`io.ts`).
  */
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import { isVacant } from '../by-store/bootstrap.ts'
 import type { Nearby, RegisterAnswer } from '../model/inputs.ts'
 import { isDeath, isJournal, type JournalEntry, type JournalScope } from '../model/journal.ts'
 import { parseObject, toAsciiJson } from '../model/json.ts'
 import type { RegisterRequest } from '../model/outputs.ts'
 import { type SharedRecord, sharedRecordRefusal, versionOf } from '../model/shared-record.ts'
 import type { TableOperation } from '../model/table.ts'
-import type { ProcessId } from '../model/view.ts'
+import type { ProcessId, View } from '../model/view.ts'
 import { FormerMembership } from './former-membership.ts'
 import { call, type Host, type Steps, type StoredText } from './io.ts'
 import { PidFiles } from './pid-files.ts'
 import { PodSockets } from './pod-sockets.ts'
+import { entriesIn, PublicKeys } from './public-keys.ts'
 import { Secrets } from './secrets.ts'
 import { isRolledBack } from './sighting.ts'
 import { StoredJournal } from './stored-journal.ts'
@@ -22,13 +25,23 @@ import { TimelineGuard } from './timeline-guard.ts'
 /** How many of its ended incarnations a process remembers. */
 const ENDED_MAX = 8
 
+/** The last member of 0.4.0 needs its connections for a moment longer, to learn that it has left. */
+const SECRET_LINGERS_MS: Millis = 1_000
+
 type Found = Omit<Extract<RegisterAnswer, { readonly outcome: 'found' }>, 'kind' | 'request'>
+
+/** What the register adds to a record for the authentication of peers. */
+interface Credentials {
+  readonly keys?: unknown
+  readonly secret?: unknown
+}
 
 /** The decisions behind `openRegister` of `@holdfast/store`, whose `HostRegister` documents the methods. */
 export class RegisterCore {
   readonly #cluster: string
   readonly #host: Host
-  readonly #secrets: Secrets
+  readonly #secrets = new Secrets()
+  readonly #keys: PublicKeys
   readonly #pidFiles: PidFiles
   readonly #pod: PodSockets
   readonly #former: FormerMembership
@@ -43,11 +56,17 @@ export class RegisterCore {
   /** As of the latest request. An earlier one may end after it. */
   #isMember = false
   #isOnLoopback = false
+  /** The view of this member, or else that of the last record. */
+  #view: View | undefined
+  /** Since when the writes of this process have had a key for each member. */
+  #keyedSince: Instant | undefined
+  #lacksKeys = false
+  #refusal: RegisterAnswer['refusal']
 
   constructor(cluster: string, host: Host, hadClients: boolean) {
     this.#cluster = cluster
     this.#host = host
-    this.#secrets = new Secrets(host.newSecret)
+    this.#keys = new PublicKeys(cluster, host)
     this.#pidFiles = new PidFiles(host, hadClients)
     this.#pod = new PodSockets(host)
     this.#former = new FormerMembership(host)
@@ -56,8 +75,35 @@ export class RegisterCore {
     this.#guard = new TimelineGuard(host.digest)
   }
 
-  secret(): string {
-    return this.#secrets.present
+  get isMember(): boolean {
+    return this.#isMember
+  }
+
+  /** True for a member whose last record lacked some member's key, as after a write of 0.4.0. */
+  get lacksKeys(): boolean {
+    return this.#isMember && this.#lacksKeys
+  }
+
+  /** The shared secret, while the cluster keeps it for members of 0.4.0. */
+  secret(): string | undefined {
+    return this.#secrets.of()
+  }
+
+  hasKey(key: string): boolean {
+    return this.#keys.has(key)
+  }
+
+  keyAt(node: NodeName, address: string): string | undefined {
+    return this.#keys.keyAt(this.#view, node, address)
+  }
+
+  /** The next answer passes it on. */
+  noteRefusal(refusal: NonNullable<RegisterAnswer['refusal']>): void {
+    if (this.#refusal !== 'unlisted') this.#refusal = refusal
+  }
+
+  exchangeKeys(): Steps<void> {
+    return this.#keys.exchange(() => this.#readCredentials())
   }
 
   noteClient(): boolean {
@@ -88,11 +134,13 @@ export class RegisterCore {
     const { by, seat, known, swap, table } = request
     if (table !== undefined) return this.#executeOnTable(request, table)
     this.#isMember = seat !== undefined
-    if (seat !== undefined) this.#secrets.choose(seat.clusterId)
+    if (seat !== undefined) this.#secrets.clusterId = seat.clusterId
+    this.#view = known?.view ?? this.#view
     if (known !== undefined) this.#former.note(known, swap?.next)
     if (by !== undefined) {
       this.#pidFiles.note(by, seat?.era ?? 0)
       this.#pod.hold(by.incarnation)
+      this.#keys.noteSelf(by)
     }
     return this.#execute(request, this.#host.uptime())
   }
@@ -136,8 +184,11 @@ export class RegisterCore {
         ? yield* call('within', journalMs, this.#exchange(journal, record))
         : undefined
     const nearby = yield* this.#nearby(request, record, found)
+    const refusal = this.#refusal
+    this.#refusal = undefined
     return {
       ...answer,
+      ...(refusal && { refusal }),
       ...(entries && { journal: entries }),
       nearby,
       tableSupport: this.#host.tableSupport,
@@ -172,28 +223,53 @@ export class RegisterCore {
     const condition = this.#guard.conditionFor(timeline)
     if (swap === undefined || condition === undefined) return undefined
     const { stamp, ...content } = swap.next
-    const { clusterId } = content.view
-    const secret = this.#secrets.of(clusterId)
-    const text = toAsciiJson({ ...content, secret, place: this.#host.place() })
+    const credentials = this.#credentialsFor(content.view)
+    const text = toAsciiJson({ ...content, ...credentials, place: this.#host.place() })
     const expected = swap.expected ?? this.#journalStamp
     if (!(yield* call('swap', this.#cluster, expected, { stamp, text, ...condition })))
       return undefined
-    if (!this.#isMember) this.#secrets.adopt(clusterId, secret)
+    this.#noteCredentials(content.view, credentials)
     return swap.next
+  }
+
+  /** 0.4.0 cannot join without the secret, so format 3 makes it stop with a reason. */
+  #credentialsFor(view: View): Credentials & { readonly format?: 3 } {
+    if (isVacant(view)) return {}
+    const keys = this.#keys.of(view.members)
+    const now = this.#host.now()
+    this.#keyedSince = keys.length < view.members.length ? undefined : (this.#keyedSince ?? now)
+    const isNeeded = now < (this.#keyedSince ?? now) + SECRET_LINGERS_MS
+    const secret = isNeeded ? this.#secrets.of(view.clusterId) : undefined
+    return secret === undefined ? { format: 3, keys } : { secret, keys }
+  }
+
+  #noteCredentials(view: View, credentials: Credentials): void {
+    this.#keys.note(credentials)
+    this.#lacksKeys = entriesIn(credentials).length < view.members.length
+    this.#secrets.note(view.clusterId, credentials.secret)
+    if (this.#isMember) return
+    this.#secrets.clusterId = view.clusterId
+    this.#view = view
+  }
+
+  *#readCredentials(): Steps<Credentials | undefined> {
+    const stored = yield* call('read', this.#cluster)
+    const content = parseObject(stored?.text)
+    const record = validRecord({ ...content, stamp: stored?.stamp })
+    if (record !== undefined) this.#noteCredentials(record.view, content)
+    return record && content
   }
 
   /** Invalid JSON yields an empty record, which the state machine refuses. */
   #decode(stored: StoredText | undefined): Found {
-    const parsed: { readonly secret?: unknown; readonly place?: unknown } = parseObject(
-      stored?.text,
-    )
-    const { secret, place = this.#host.place(), ...content } = parsed
+    const parsed: Credentials & { readonly place?: unknown } = parseObject(stored?.text)
+    const { secret, keys, place = this.#host.place(), ...content } = parsed
     this.#journalStamp = isJournal(parsed) ? stored?.stamp : undefined
     if (stored === undefined || this.#journalStamp !== undefined)
       return { outcome: 'found', record: undefined }
     const record = { ...content, stamp: stored.stamp }
-    const clusterId = this.#isMember ? undefined : validRecord(record)?.view.clusterId
-    if (clusterId !== undefined) this.#secrets.adopt(clusterId, secret)
+    const view = validRecord(record)?.view
+    if (view !== undefined) this.#noteCredentials(view, { secret, keys })
     return { outcome: 'found', record, ...(place !== this.#host.place() && { isForeign: true }) }
   }
 

@@ -244,7 +244,7 @@ describe('settings', () => {
   })
 
   it.each([
-    [{ format: 3 }, {}, 'has format 3, and this release reads format 1'],
+    [{ format: 4 }, {}, 'has format 4, and this release reads up to format 3'],
     [{ view: 7 }, {}, 'is damaged'],
     [{}, { timing: TIMING_FAST }, 'its cluster has agreed on default'],
     [{}, { store: { aloneMs: 70_000 } }, 'aloneMs must be'],

@@ -8,17 +8,15 @@ import {
   sharedRecordRefusal,
 } from '@holdfast/membership/internal'
 import { type Store, StoreSetupError } from '../store.ts'
+import { type PeerKeys, StorePeerKeys } from './peer-keys.ts'
 import type { ProofOfDeath } from './publish-deaths.ts'
 import { runSteps } from './run-steps.ts'
 import { SystemHost } from './system-host.ts'
 
 /** The record of one cluster in a store. */
 export interface Register {
-  /**
-   * The secret with which nodes authenticate each other. The bootstrapping node generates it and the record
-   * carries it, so it may change while this process is not a member.
-   */
-  secret(): string
+  /** For the option `peerKeys` of a transport. It admits the nodes that have written their public key to the store. */
+  readonly peerKeys: PeerKeys
   /** Executes a request of the state machine. Never rejects. */
   answer(request: RegisterRequest): Promise<RegisterAnswer>
   /** Aborts pending requests, and closes the connections. */
@@ -76,6 +74,7 @@ export async function openRegister(
 }
 
 class StoreRegister implements HostRegister {
+  readonly peerKeys: StorePeerKeys
   readonly #store: Store
   readonly #cluster: string
   readonly #host: SystemHost
@@ -86,6 +85,8 @@ class StoreRegister implements HostRegister {
   #noted: string | undefined
   #isChecked = false
   #hasPlace = false
+  /** The timeout of the latest request on the record. It grows with the store's latency. */
+  #withinMs = FIRST_READ_TIMEOUT_MS
 
   constructor(store: Store, cluster: string, { startsWithoutClients, onPlace }: RegisterOptions) {
     this.#onPlace = onPlace
@@ -93,9 +94,12 @@ class StoreRegister implements HostRegister {
     this.#cluster = cluster
     this.#host = new SystemHost(store, cluster)
     this.#core = new RegisterCore(cluster, this.#host, !startsWithoutClients)
+    this.peerKeys = new StorePeerKeys(this.#host, this.#core, async () => {
+      this.#closed.signal.throwIfAborted()
+      await this.#run(this.#core.exchangeKeys(), { withinMs: 3 * this.#withinMs })
+    })
   }
 
-  readonly secret = (): string => this.#core.secret()
   readonly noteClient = (): boolean => this.#core.noteClient()
   readonly hadClients = (): boolean => this.#core.hadClients()
   readonly noteLoopback = (): void => this.#core.noteLoopback()
@@ -113,7 +117,12 @@ class StoreRegister implements HostRegister {
     try {
       this.#closed.signal.throwIfAborted()
       const steps = this.#hasPlace ? this.#core.answer(request) : this.#answerAfterCheck(request)
-      return await this.#run(steps, request)
+      const answer = await this.#run(steps, request)
+      if (request.table !== undefined) return answer
+      this.#withinMs = request.withinMs
+      this.peerKeys.review()
+      if (this.#core.lacksKeys) void this.peerKeys.refresh()
+      return answer
     } catch (error) {
       if (StoreSetupError.is(error) && request.table === undefined) this.#isChecked = false
       const reason = reasonOf(error).slice(0, REASON_LENGTH_MAX)

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import type { Host } from '@holdfast/membership/internal'
 import { hasRows } from '../portable.ts'
 import type { Store } from '../store.ts'
+import { type KeyPair, newKeyPair } from './peer-keys.ts'
 import { ignoringErrors, PrivateDirectory } from './private-directory.ts'
 import { isPidFree } from './process-ids.ts'
 
@@ -28,7 +29,7 @@ export class SystemHost implements Host {
   readonly isPidFree: Host['isPidFree'] = isPidFree
   readonly uptime: () => number = uptime
   readonly newStamp: () => string = newStamp
-  readonly newSecret = (): string => randomBytes(32).toString('base64url')
+  keyPair: KeyPair | undefined
   readonly digest = (text: string): string => hashOf(text).slice(0, 16)
   readonly now = (): number => Number(process.hrtime.bigint() / 1_000_000n)
   #socket: { readonly name: string; readonly server: Server } | undefined
@@ -50,6 +51,11 @@ export class SystemHost implements Host {
     }
     this.place = (): string => store.place?.() ?? store.description
     this.mark = store.place && ((): string => this.digest(this.place()))
+  }
+
+  newKey(): string {
+    this.keyPair = newKeyPair()
+    return this.keyPair.publicKey
   }
 
   listen(name: string): void {

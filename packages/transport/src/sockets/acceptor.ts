@@ -1,11 +1,12 @@
+import { addAbortListener, type EventEmitter } from 'node:events'
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import { olderPeer } from '@holdfast/primitives/internal'
 import { answerHello } from '../adapter/handshake.ts'
 import type { PeerIdentity, PeerRole, TransportLimits } from '../transport.ts'
 import type { AdmissionLimits } from './admission.ts'
-import { type SocketTransportOptions, tokensOf } from './options.ts'
-import { Challenges, isBearerOf } from './proof.ts'
+import { type PairCredentials, type SocketTransportOptions, tokensOf } from './options.ts'
+import { Challenges, isBearerOf, splitKey } from './proof.ts'
 import { addressOf, Strangers } from './unauthenticated.ts'
 
 /** A dialer that has proved its role. */
@@ -15,6 +16,8 @@ export interface Admitted {
   /** Shows the dialer that the listener knows the token, too. Present when the dialer asked for it. */
   readonly proof: string | undefined
   readonly tokenName: string | undefined
+  /** Present if the token is from `peerKeys`. */
+  readonly pair: PairCredentials | undefined
 }
 
 /** Whether a dialer is admitted. A refusal carries an HTTP status. */
@@ -62,8 +65,25 @@ export class Door {
         this.#clients -= 1
       })
     }
-    this.strangers.trust(socket)
+    if (verdict.pair === undefined) this.strangers.trust(socket)
     return verdict
+  }
+
+  /** Must follow `admit`. Anybody can make a key pair, so its proof counts only if `peerKeys` knows the key. */
+  confirm(socket: Socket, verdict: Verdict, proceed: (verdict: Verdict) => void): void {
+    const { peerKeys } = this.#options
+    const pair = verdict.ok ? verdict.pair : undefined
+    if (pair === undefined || peerKeys === undefined) {
+      proceed(verdict)
+      return
+    }
+    void peerKeys.refusalOf(pair).then((reason) => {
+      if (socket.destroyed) return
+      if (reason !== undefined) return proceed(refusal(503, reason))
+      this.strangers.trust(socket)
+      endWhenRevoked(pair, socket, () => socket.destroy())
+      proceed(verdict)
+    })
   }
 
   /** Answers the dialer's hello. The protocol sends `reply`, and ends the connection when `remote` is absent. */
@@ -90,10 +110,12 @@ export class Door {
     this.#options.onRefusal?.({ from: addressOf(socket), reason })
   }
 
-  #authenticate(socket: Socket, role: PeerRole, authorization: string): Verdict {
-    const { tokens: all, tls } = this.#options
+  #authenticate(socket: Socket, role: PeerRole, header: string): Verdict {
+    const { tokens: all, tls, peerKeys } = this.#options
+    const [authorization, publicKey] = splitKey(header)
+    const pair = role === 'peer' && !all.peer ? peerKeys?.forListener(publicKey) : undefined
     const named = role === 'client' ? all.namedClients?.() : undefined
-    const tokens = [...tokensOf(all, role), ...(named?.keys() ?? [])]
+    const tokens = [...tokensOf(all, role), ...(pair ? [pair.token] : (named?.keys() ?? []))]
     const answer = this.challenges.answer(authorization, tokens)
     if (answer === 'old') return refusal(401, olderPeer('the dialer', '0.1.0'))
     if (answer === 'stale') {
@@ -101,15 +123,34 @@ export class Door {
     }
     const proved = answer === 'wrong' ? undefined : answer
     const token = proved?.token ?? tokens.find((one) => isBearerOf(authorization, one))
-    if (token === undefined) return refusal(401, `the token of a ${role} is missing or wrong`)
+    if (token === undefined) return wrongToken(role, pair)
     const problem = role === 'peer' && tls?.ca !== undefined ? certificateError(socket) : undefined
     if (problem !== undefined) return refusal(401, problem)
-    return { ok: true, role, proof: proved?.proof, tokenName: named?.get(token) }
+    const proof = proved?.proof
+    const tokenName = named?.get(token)
+    return { ok: true, role, proof, tokenName, pair: token === pair?.token ? pair : undefined }
   }
+}
+
+export function endWhenRevoked(
+  pair: PairCredentials | undefined,
+  connection: EventEmitter,
+  end: () => void,
+): void {
+  if (pair?.revoked === undefined) return
+  const listener = addAbortListener(pair.revoked, end)
+  connection.once('close', () => listener[Symbol.dispose]())
 }
 
 function refusal(status: number, reason: string): Verdict {
   return { ok: false, status, reason }
+}
+
+/** After a restart at the same address, dialers have the earlier key until they read the next record. */
+function wrongToken(role: PeerRole, pair: PairCredentials | undefined): Verdict {
+  return pair?.publicKey === undefined
+    ? refusal(401, `the token of a ${role} is missing or wrong`)
+    : refusal(503, 'the dialer expects another process at this address')
 }
 
 function certificateError(socket: Socket): string | undefined {

@@ -18,7 +18,7 @@ export type {
 } from './options.ts'
 export { roleOf, SUBPROTOCOLS } from './options.ts'
 export { localPidIn, ownProcessName } from './process-name.ts'
-export { type Answer, answerChallenge, bearer, SCHEME } from './proof.ts'
+export { type Answer, answerChallenge, bearer, SCHEME, withKey } from './proof.ts'
 export type { Dial, Side, SocketProtocol } from './protocol.ts'
 export { lookupInTurn } from './round-robin-lookup.ts'
 export { socketPathOf } from './socket-path.ts'

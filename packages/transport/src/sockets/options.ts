@@ -3,7 +3,13 @@
  * those tokens.
  */
 import { invariant } from '@holdfast/primitives/internal'
-import type { PeerIdentity, PeerRole, Transport, TransportLimits } from '../transport.ts'
+import type {
+  DialTarget,
+  PeerIdentity,
+  PeerRole,
+  Transport,
+  TransportLimits,
+} from '../transport.ts'
 import type { AdmissionLimits } from './admission.ts'
 
 /** The secrets that let a process open a channel: one for peers, another one for clients. */
@@ -40,6 +46,29 @@ export interface TlsSettings {
   readonly ca?: string | Uint8Array
 }
 
+/** The credentials of the connections from one peer to another. */
+export interface PairCredentials {
+  /** The dialer's public key, which it presents. Absent for a secret that all peers share. */
+  readonly publicKey?: string | undefined
+  readonly token: string
+  /** The pre-shared key of TLS. */
+  readonly sharedKey: string
+  /** Aborts when the connections must end. */
+  readonly revoked?: AbortSignal | undefined
+}
+
+/** Derives the credentials of each pair of peers from their keys. The register of a store has one. */
+export interface PeerKeys {
+  /** Rejects when the key of the target is unknown. */
+  forDial(target: DialTarget): Promise<PairCredentials>
+  /** What a dialer that presents this key must know. */
+  forListener(publicKey: string | undefined): PairCredentials | undefined
+  /** Why a dialer that has proved these credentials is not admitted, if it is not. Never rejects. */
+  refusalOf(credentials: PairCredentials): Promise<string | undefined>
+  /** Gets the message of each failed dial, and may return its cause. */
+  explain(failure: string): string | undefined
+}
+
 /** A connection that was refused, for logs and counters. */
 export interface Refusal {
   /** The address of the socket, or `unknown`. */
@@ -61,6 +90,8 @@ export interface SocketTransportOptions {
    * 32 to 256 characters. The transport asks at each connection, as it does for `tokens`.
    */
   readonly sharedKey?: () => string
+  /** Takes the place of `tokens.peer` where that is absent, and of `tls` where that is absent beyond loopback. */
+  readonly peerKeys?: PeerKeys | undefined
   /**
    * The address to which `listen` resolves. Set it when others reach this process under another address than
    * the one it listens on. Default: made of host and port.

@@ -16,6 +16,19 @@ import { performance } from '../timers.ts'
  * through a proxy.
  */
 
+const KEY_PARAMETER = ' key='
+
+/** Adds the dialer's public key to its answer, or to a bearer header. */
+export function withKey(authorization: string, publicKey: string | undefined): string {
+  return publicKey === undefined ? authorization : authorization + KEY_PARAMETER + publicKey
+}
+
+/** The arguments of `withKey`. */
+export function splitKey(header: string): readonly [string, string | undefined] {
+  const [authorization = '', publicKey] = header.split(KEY_PARAMETER)
+  return [authorization, publicKey]
+}
+
 /** The first word of a challenge and of its answer. */
 export const SCHEME = 'Holdfast'
 

@@ -3,7 +3,7 @@ import type { EventEmitter } from 'node:events'
 import type { Socket } from 'node:net'
 import type { Channel, DialTarget, TransportLimits } from '../transport.ts'
 import type { Door } from './acceptor.ts'
-import type { SocketTransportOptions } from './options.ts'
+import type { PairCredentials, SocketTransportOptions } from './options.ts'
 
 /** One way to carry frames over a socket. Several protocols can share a port. */
 export interface SocketProtocol {
@@ -38,6 +38,11 @@ export interface Side {
 /** One attempt to open a channel. */
 export interface Dial extends Side {
   readonly target: DialTarget
+  /** From `peerKeys`. */
+  readonly pair: PairCredentials | undefined
+  readonly token: string | undefined
+  /** The key from which `token` is derived. */
+  readonly publicKey: string | undefined
   /** Ends the attempt, unless it is decided. */
   fail(error: unknown): void
   /** Aborts when the attempt has failed. */

@@ -10,14 +10,25 @@ const SUITES = {
   ciphers: 'TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256',
 } as const
 
-export function listenerKey(key: () => string): TlsOptions {
-  return { ...SUITES, pskCallback: () => Buffer.from(key()) }
-}
+/** The identity of a key that all processes have. That of a pair's key is the dialer's public key. */
+const SHARED = 'holdfast'
 
-export function dialerKey(key: () => string): ConnectionOptions {
+export function listenerKey(
+  keyOf: (publicKey: string | undefined) => string | undefined,
+): TlsOptions {
   return {
     ...SUITES,
-    pskCallback: () => ({ identity: 'holdfast', psk: Buffer.from(key()) }),
+    pskCallback(_socket, identity) {
+      const key = keyOf(identity === SHARED ? undefined : identity)
+      return key === undefined ? null : Buffer.from(key)
+    },
+  }
+}
+
+export function dialerKey(key: string, identity: string = SHARED): ConnectionOptions {
+  return {
+    ...SUITES,
+    pskCallback: () => ({ identity, psk: Buffer.from(key) }),
     // Node.js asks this only when the listener has answered with a certificate, and so has not proved the key.
     checkServerIdentity: () =>
       new Error('the other side shows a certificate, and not the shared key'),

@@ -5,6 +5,7 @@ import { createOpening, type Opening } from '../adapter/opening.ts'
 import { TransportError } from '../errors.ts'
 import { transportLimits } from '../limits.ts'
 import type { Channel, DialTarget, PeerIdentity, TransportLimits } from '../transport.ts'
+import { endWhenRevoked } from './acceptor.ts'
 import { Listener } from './listener.ts'
 import { isLoopback } from './loopback.ts'
 import {
@@ -13,8 +14,8 @@ import {
   type SocketTransportOptions,
   type TlsSettings,
 } from './options.ts'
-import type { Side, SocketProtocol } from './protocol.ts'
-import { pemOf } from './tls.ts'
+import type { Dial, Side, SocketProtocol } from './protocol.ts'
+import { pemOf, tlsKeysOf } from './tls.ts'
 
 type Protocols = readonly [SocketProtocol, ...SocketProtocol[]]
 
@@ -85,7 +86,7 @@ class SocketTransport implements RenewableTransport {
   }
 
   #listenRefusal(): TransportError | undefined {
-    const { listen, socketPath, tls, sharedKey, tokens, allowInsecure } = this.#options
+    const { listen, socketPath, peerKeys, tokens } = this.#options
     const at =
       listen === undefined ? (socketPath ?? this.local.node) : `${listen.host}:${listen.port}`
     const failed = (detail: string): TransportError =>
@@ -97,15 +98,10 @@ class SocketTransport implements RenewableTransport {
     if (this.local.role === 'client') return failed('a client does not listen')
     if ((listen ?? socketPath) === undefined)
       return failed('no host and port to listen on were given')
-    if (tokens.peer === undefined) return failed('a token for peers is needed, on loopback as well')
-    if (listen === undefined) return undefined
-    if (tls !== undefined && (tls.cert === undefined || tls.key === undefined)) {
-      return failed('tls needs a certificate and its key to listen')
-    }
-    if ((tls ?? sharedKey) === undefined && !isLoopback(listen.host) && allowInsecure !== true) {
-      return failed('TLS is needed to be reached from other machines: give tls, or allowInsecure')
-    }
-    return undefined
+    if ((tokens.peer ?? peerKeys) === undefined)
+      return failed('a token for peers is needed, on loopback as well')
+    const problem = tlsProblem(this.#options)
+    return problem === undefined ? undefined : failed(problem)
   }
 
   async dial(
@@ -126,23 +122,47 @@ class SocketTransport implements RenewableTransport {
       abandon: () => abandoned.abort(),
     })
     this.#openings.add(opening)
-    const side = this.#side(opening.open)
-    const dial = async (): Promise<void> =>
-      protocol.dial({ ...side, target, fail: opening.fail, abandoned: abandoned.signal })
-    dial().catch((cause: unknown) => {
-      // Callers in JavaScript may give any value as a certificate.
-      const detail = messageOf(cause)
-      opening.fail(
-        TransportError.is(cause)
-          ? cause
-          : new TransportError('refused', address, detail, { cause }),
-      )
-    })
+    const attempt = { target, fail: opening.fail, abandoned: abandoned.signal }
+    this.#dialWith(protocol, { ...this.#side(opening.open), ...attempt }).catch(
+      (cause: unknown) => {
+        // Callers in JavaScript may give any value as a certificate.
+        const detail = messageOf(cause)
+        opening.fail(
+          TransportError.is(cause)
+            ? cause
+            : new TransportError('refused', address, detail, { cause }),
+        )
+      },
+    )
     try {
       return await opening.promise
+    } catch (error) {
+      const cause = this.#options.peerKeys?.explain(messageOf(error))
+      throw cause === undefined ? error : new TransportError('unreachable', address, cause)
     } finally {
       this.#openings.delete(opening)
     }
+  }
+
+  async #dialWith(
+    protocol: SocketProtocol,
+    dial: Omit<Dial, 'pair' | 'token' | 'publicKey'>,
+  ): Promise<void> {
+    const { options, target } = dial
+    const given = options.tokens[this.local.role]
+    const keys = given === undefined ? options.peerKeys : tlsKeysOf(options)
+    const pair = keys && (await keys.forDial(target))
+    if (dial.abandoned.aborted) return
+    await protocol.dial({
+      ...dial,
+      pair,
+      token: given ?? pair?.token,
+      publicKey: given === undefined ? pair?.publicKey : undefined,
+      track(connection, end) {
+        dial.track(connection, end)
+        endWhenRevoked(pair, connection, end)
+      },
+    })
   }
 
   /** Throws `TransportError` for an address that is not dialed at all. */
@@ -200,4 +220,18 @@ class SocketTransport implements RenewableTransport {
     // A listener that is still starting would stay open.
     await Promise.all([...ends, this.#started?.then(() => this.#listener?.close())])
   }
+}
+
+function tlsProblem(options: SocketTransportOptions): string | undefined {
+  const { listen, tls, sharedKey, peerKeys, allowInsecure } = options
+  if (listen === undefined) return undefined
+  if (tls !== undefined && (tls.cert === undefined || tls.key === undefined))
+    return 'tls needs a certificate and its key to listen'
+  if (
+    (tls ?? sharedKey ?? peerKeys) === undefined &&
+    !isLoopback(listen.host) &&
+    allowInsecure !== true
+  )
+    return 'TLS is needed to be reached from other machines: give tls, or allowInsecure'
+  return undefined
 }

@@ -1,7 +1,9 @@
 /** The TLS settings of a dialer and a listener. */
 
 import type { ConnectionOptions, TlsOptions } from 'node:tls'
-import type { SocketTransportOptions, TlsSettings } from './options.ts'
+import { isLoopback } from './loopback.ts'
+import type { PeerKeys, SocketTransportOptions, TlsSettings } from './options.ts'
+import type { Dial } from './protocol.ts'
 import { dialerKey, listenerKey } from './shared-key.ts'
 
 type Pem = { readonly [Key in keyof TlsSettings]: Buffer }
@@ -22,10 +24,18 @@ function inUtf8(name: string, pem: string | Uint8Array): Buffer {
   return Buffer.from(text)
 }
 
-/** TLS settings for both sides of a connection. Certificates take precedence over a pre-shared key. */
+/** The `peerKeys`, if TLS rests on them. Certificates take precedence over a pre-shared key. */
+export function tlsKeysOf({ tls, peerKeys, listen }: SocketTransportOptions): PeerKeys | undefined {
+  return tls === undefined && listen !== undefined && !isLoopback(listen.host)
+    ? peerKeys
+    : undefined
+}
 
 /** `undefined` for a listener without TLS. */
-export function listenerTls({ tls, sharedKey }: SocketTransportOptions): TlsOptions | undefined {
+export function listenerTls(options: SocketTransportOptions): TlsOptions | undefined {
+  const { tls, sharedKey } = options
+  const keys = tlsKeysOf(options)
+  if (keys !== undefined) return listenerKey((publicKey) => keys.forListener(publicKey)?.sharedKey)
   if (tls === undefined) return sharedKey && listenerKey(sharedKey)
   return {
     ...pemOf(tls),
@@ -36,10 +46,9 @@ export function listenerTls({ tls, sharedKey }: SocketTransportOptions): TlsOpti
 }
 
 /** `undefined` for a dialer that has only the defaults of Node.js. */
-export function dialerTls({
-  tls,
-  sharedKey,
-}: SocketTransportOptions): ConnectionOptions | undefined {
-  if (tls === undefined) return sharedKey && dialerKey(sharedKey)
+export function dialerTls({ options, pair }: Dial): ConnectionOptions | undefined {
+  const { tls, sharedKey } = options
+  if (pair !== undefined && tlsKeysOf(options)) return dialerKey(pair.sharedKey, pair.publicKey)
+  if (tls === undefined) return sharedKey && dialerKey(sharedKey())
   return { ...pemOf(tls), minVersion: 'TLSv1.3' }
 }

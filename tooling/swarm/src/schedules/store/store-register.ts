@@ -127,7 +127,7 @@ function journalThat(secondName: 'hangs' | 'needs-check'): Variant {
   return { play, nodes: [secondName === 'hangs' ? 1 : 3, 0] }
 }
 
-/** Around an admission, reads return the record of the last cluster, with its secret. */
+/** Around an admission, reads return the record of the last cluster. */
 function readsRetiredRecord(stage: Stage, node: WorldNode): void {
   const { store, simulation } = stage.world
   const [then, joiner] = [simulation.now, stage.node('n2')]

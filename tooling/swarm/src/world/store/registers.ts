@@ -28,8 +28,6 @@ interface Process {
   readonly host: SimHost
   readonly register: RegisterCore
   readonly isOnLoopback: boolean
-  /** The cluster in which it was a member at its latest request. */
-  clusterId?: string | undefined
 }
 
 /** How far the clocks of two pods are apart. */
@@ -43,8 +41,6 @@ export class Registers {
   readonly #withClients = new Set<string | undefined>()
   /** When each write began, by its stamp. */
   readonly #writes = new Map<string | undefined, Instant>()
-  /** The secret of each cluster id. */
-  readonly #secrets = new Map<string, string>()
   #neighbour: SimHost | undefined
   #starts = 0
 
@@ -76,7 +72,6 @@ export class Registers {
   serve(node: WorldNode, request: RegisterRequest): void {
     const { simulation } = this.#site
     const process = this.of(node)
-    if (request.table === undefined) process.clusterId = request.seat?.clusterId
     if (request.swap !== undefined) this.#writes.set(request.swap.next.stamp, simulation.now)
     this.#storeOf(node).serve(process.register.answer(request), {
       node: node.name,
@@ -86,7 +81,6 @@ export class Registers {
       onAnswer: (answer) => {
         if (node.incarnation !== request.by?.incarnation) return
         this.#checkNearby(process, request, answer)
-        this.#checkSecret(process, request, answer)
         node.give({ ...answer, timeOfDay: simulation.now })
       },
     })
@@ -169,22 +163,6 @@ export class Registers {
     const record = answer.outcome === 'found' ? (answer.record as SharedRecord) : swap?.next
     const trueMs = simulation.now - (this.#writes.get(record?.stamp) ?? Number.NaN)
     if (!(Math.abs(ageMs - trueMs) < 0.01)) fail(`a write of ${trueMs} ms ago has the age ${ageMs}`)
-  }
-
-  /** Simulated peers need no secret, so this stands for their handshake. */
-  #checkSecret(
-    { register, clusterId: own }: Process,
-    { swap }: RegisterRequest,
-    { outcome }: RegisterAnswer,
-  ): void {
-    const clusterId = own ?? (outcome === 'swapped' ? swap?.next.view.clusterId : undefined)
-    if (clusterId === undefined) return
-    const secret = register.secret()
-    for (const [id, known] of this.#secrets) {
-      if (id === clusterId && known !== secret) fail('a member has another secret than its cluster')
-      if (id !== clusterId && known === secret) fail('two clusters have the same secret')
-    }
-    this.#secrets.set(clusterId, secret)
   }
 }
 

@@ -65,7 +65,7 @@ export function createHost(
       pod.write(name, '')
     },
     refuses: (name) => pod.files.has(name) && !living().some(({ socket }) => socket === name),
-    newSecret: () => random.hex16().padEnd(43, '_'),
+    newKey: () => random.hex16(),
     newStamp: () => random.hex16(),
     digest: (text) => text,
   }

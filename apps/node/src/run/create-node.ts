@@ -4,6 +4,7 @@
  */
 
 import { type Cluster, type ClusterOptions, createCluster } from '@holdfast/client'
+import { type Work, workOf } from '@holdfast/client/internal'
 import type { Millis, NodeName } from '@holdfast/primitives'
 import { checkNodeVersion, defined, plainOptions } from '@holdfast/primitives/internal'
 import type { NodeStatus, SessionPort } from '@holdfast/session/internal'
@@ -46,7 +47,7 @@ export interface Node extends AsyncDisposable {
   /** The state of this node and of its cluster, as this node sees it. */
   status(): Promise<NodeStatus>
   /**
-   * Graceful shutdown: hands over all work, leaves the cluster, and then resolves. With `permanent` (default
+   * Graceful shutdown: stops the callbacks of `connect`'s clusters as their `close` would, hands over all work, leaves the cluster, and then resolves. With `permanent` (default
    * false) the node also gives up its vote; use that for a node that will not return. Leaving needs a quorum
    * and may block indefinitely, so apply a timeout and then call `close`. Give that timeout as `withinMs`,
    * and the node uses it to wait for programs that have yet to fail over.
@@ -166,6 +167,8 @@ class RunningNode implements DaemonNode {
   #http: HttpServer | undefined
   #isOver = false
   #isLeaving = false
+  /** Its sessions cannot fail over, so this work would lose its locks with the node. */
+  #work: readonly Work[] = []
   #haltReason = ''
   /** Set while the start after an eviction fails. */
   #restartFailure: string | undefined
@@ -229,13 +232,15 @@ class RunningNode implements DaemonNode {
     return incarnation
   }
 
-  connect(options: LocalConnectOptions = {}): Promise<Cluster> {
+  async connect(options: LocalConnectOptions = {}): Promise<Cluster> {
     const { clientLimits } = this.#options
-    return createCluster({
+    const cluster = await createCluster({
       ...plainOptions(options, OF_CONNECT),
       openPort: (signal) => untilAbort(this.openPort(), signal),
       ...(clientLimits === undefined ? {} : { limits: clientLimits }),
     })
+    this.#work = [...this.#work.filter(({ isOver }) => !isOver), workOf(cluster)]
+    return cluster
   }
 
   async openPort(): Promise<SessionPort> {
@@ -261,6 +266,8 @@ class RunningNode implements DaemonNode {
   }
 
   async leave({ permanent = false, withinMs = 0 } = {}): Promise<void> {
+    const running = this.#work.filter(({ isOver }) => !isOver)
+    if (running.length > 0) await Promise.all(running.map((work) => work.stop()))
     const incarnation = this.#incarnation
     if (incarnation === undefined)
       throw new NodeError(`${this.name} does not run`, { code: 'stopped' })

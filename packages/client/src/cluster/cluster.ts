@@ -165,6 +165,17 @@ export function ownShutdown(cluster: Cluster, after: () => Promise<void>): Shutd
   return ConnectedCluster.ownShutdown(cluster, after)
 }
 
+/** The callbacks of a cluster, for the owner of the node that it runs on. */
+export interface Work {
+  readonly isOver: boolean
+  /** Like `close`, but leaves the session open. */
+  stop(): Promise<unknown>
+}
+
+export function workOf(cluster: Cluster): Work {
+  return ConnectedCluster.workOf(cluster)
+}
+
 function rulesOf(drainMs: number | undefined, isAtSignal: boolean): DrainRules {
   if (drainMs !== undefined) return { limitMs: drainMs, signalsWork: false, awaitsAcquired: true }
   return { limitMs: Infinity, signalsWork: true, awaitsAcquired: isAtSignal }
@@ -253,6 +264,16 @@ class ConnectedCluster implements Cluster {
     const own = cluster as ConnectedCluster
     own.#afterClose = after
     return (drainMs) => own.#close(rulesOf(drainMs, true))
+  }
+
+  static workOf(cluster: Cluster): Work {
+    const { drain } = (cluster as ConnectedCluster).#manager
+    return {
+      get isOver(): boolean {
+        return drain.isOver
+      },
+      stop: () => drain.wait(rulesOf(undefined, false), timeoutClock.now(), true),
+    }
   }
 
   async #close(rules: DrainRules): Promise<void> {

@@ -53,6 +53,10 @@ export const EXEMPTIONS = {
     ({ mayLose, wasGrantedInFailure, exceedsStallTolerance }) =>
       mayLose !== 'nothing' && wasGrantedInFailure && exceedsStallTolerance,
   ),
+  'granted-before-cancel': when<{ wasAwaiting: boolean }>(
+    'unless a recovery holds it up, and ends with its grant',
+    ({ wasAwaiting }) => wasAwaiting,
+  ),
   'revoked-by-operator': when<{ reason: string; hadRevocation: boolean }>(
     'Revoke the lock',
     ({ reason, hadRevocation }) => reason === 'revoked' && hadRevocation,

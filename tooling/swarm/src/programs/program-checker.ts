@@ -215,6 +215,13 @@ export class ProgramChecker {
     return this.isExempt('moved-without-right', { reason: error.reason, wasDenied })
   }
 
+  /** True if a recovery has waited for the session of a dead program since then, and cancellations with it. */
+  mayHaveMissedCancel(since: number): boolean {
+    return this.isExempt('granted-before-cancel', {
+      wasAwaiting: this.#world.sessionsAwaitedUntil > since,
+    })
+  }
+
   get now(): number {
     return this.#world.simulation.now
   }

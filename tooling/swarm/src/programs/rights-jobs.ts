@@ -25,8 +25,9 @@ async function taking<Value>(
     const value = await call
     if (access.hasDenied(program, space, since))
       throw new Violation('rights', `${program} took a lock in ${space} without the right`)
-    const lateMs = CANCEL_MS + process.totalStalledMs - totalStalledMs
-    if (checker.isFaultless && access.hasDenied(program, space, checker.now - lateMs))
+    const dueAt = checker.now - CANCEL_MS - (process.totalStalledMs - totalStalledMs)
+    const isLate = checker.isFaultless && access.hasDenied(program, space, dueAt)
+    if (isLate && !checker.mayHaveMissedCancel(dueAt))
       throw new Violation('rights', `a call of ${program} went on waiting in ${space}, and won`)
     return value
   } catch (error) {

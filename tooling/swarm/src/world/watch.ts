@@ -50,6 +50,8 @@ export interface WatchSetup extends Pick<RouteReaderSetup, 'afterTurn' | 'nodes'
   /** Called when a node asks the external fence about a failed node. */
   readonly onFence: (node: WorldNode, ghost: Extract<NodeOutput, { kind: 'fence' }>) => void
   readonly onRequest: (node: WorldNode, request: RegisterRequest) => void
+  /** Called when a recovery waits for the sessions of lost nodes, at most for so long. */
+  readonly onAwaiting: (forMs: number) => void
   readonly onWrite: (node: WorldNode, record: unknown) => void
   readonly onEnd: (node: WorldNode, why: 'crash' | 'stop') => void
 }
@@ -159,7 +161,7 @@ function observeSessions(
       } else if (output.kind === 'fence') setup.onFence(node, output)
       else if (output.kind === 'store') setup.onWrite(node, output.record)
       else if (output.kind === 'register-request') setup.onRequest(node, output)
-      else if (output.kind === 'observed') noteObserved({ tell, counts, at: now() }, output.fact)
+      else if (output.kind === 'observed') noteObserved({ ...setup, tell, at: now() }, output.fact)
     },
   }
 }
@@ -206,10 +208,11 @@ interface ObservationContext {
 }
 
 function noteObserved(
-  { tell, counts, at }: ObservationContext,
+  { tell, counts, at, onAwaiting }: ObservationContext & Pick<WatchSetup, 'onAwaiting'>,
   fact: Extract<NodeOutput, { kind: 'observed' }>['fact'],
 ): void {
   if (fact.kind === 'recovered') counts.recoveries += 1
+  if (fact.kind === 'awaiting-sessions') onAwaiting(fact.waitMs)
   if (fact.kind !== 'locks') return
   const ofLocks = fact.fact as { readonly kind: string; readonly words?: string }
   if (ofLocks.kind === 'deadlock') tell.onDenial({ at, words: ofLocks.words ?? '' })

@@ -69,6 +69,7 @@ export class World {
   readonly farNodes = new Set<NodeName>()
   /** The record that each running node has last given to its disk, which may not have it yet. */
   readonly lastWrites = new Map<NodeName, unknown>()
+  sessionsAwaitedUntil: number = Number.NEGATIVE_INFINITY
   readonly addresses = new Addresses()
   /** Nodes that are not started again, and to which no client connects. */
   readonly abandoned = new Set<NodeName>()
@@ -120,6 +121,9 @@ export class World {
         this.#connections.get(`${node.incarnation}/${session}`)?.deliver(event),
       onFence: (node, ghost) => pressSwitch(this, this.#chance, node, ghost),
       onRequest: (node, request) => this.registers.serve(node, request),
+      onAwaiting: (forMs) => {
+        this.sessionsAwaitedUntil = this.simulation.now + forMs
+      },
       onWrite: ({ name }, record) => this.lastWrites.set(name, record),
       onEnd: (node, why) => this.#onNodeEnd(node, why),
     })

@@ -1,4 +1,5 @@
 /** Scripts that need `--programs`. */
+import { restartGracefully } from '../../faults/absences.ts'
 import { rollingRestarts } from '../failover/moves.ts'
 import { runWithoutFaults, type Schedule } from '../script/schedule.ts'
 import { inRounds } from '../script/stage.ts'
@@ -28,7 +29,7 @@ const tickets: Schedule = {
   prepare: (options) => ({ ...rollingRestarts.prepare(options), handsOver: true }),
 }
 
-/** A single node keeps its tickets through a graceful restart. A crash or a second node must revive none. */
+/** A single node keeps its tickets through a restart, a crash, and the join of a second node. None may revive. */
 const ticketsAlone: readonly Schedule[] = [
   {
     ...upgradedAlone,
@@ -38,20 +39,20 @@ const ticketsAlone: readonly Schedule[] = [
   inRounds({
     name: 'tickets-killed-alone',
     logsFaults: true,
-    prepare: (options) => ({ ...restartsAlone.prepare(options), reservations: 'may be lost' }),
+    prepare: (options) => ({ ...restartsAlone.prepare(options), reservations: 'kept' }),
     lengthInLeases: 6,
     round(stage, node) {
       const crashes = stage.world.counts.rounds % 2 === 0
       // The programs first redeem some of the restored tickets.
       stage.after(4 * stage.promiseMs, () =>
-        crashes ? stage.restart(node) : node.give({ kind: 'leave' }),
+        crashes ? stage.restart(node) : restartGracefully(stage.world, node),
       )
     },
   }),
   {
     ...joinedWhileAlone,
     name: 'tickets-joined-alone',
-    prepare: (options) => ({ ...joinedWhileAlone.prepare(options), reservations: 'may be lost' }),
+    prepare: (options) => ({ ...joinedWhileAlone.prepare(options), reservations: 'kept' }),
   },
 ]
 

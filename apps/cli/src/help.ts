@@ -30,6 +30,7 @@ const GROUPS = {
     agent: 'serve programs in Python, Go, C and other languages',
   },
   'Maintain a cluster:': {
+    init: 'create a new cluster on its first node',
     drain: 'keep new locks from a node before a planned restart',
     resume: 'let a drained node grant locks again',
     remove: 'remove a node from the voters for good',

@@ -69,6 +69,8 @@ export async function voterBacking(name: string, given: JoinOptions): Promise<Ba
   }
   let record = files?.loaded.kind === 'ok' ? files.loaded.value : undefined
   const seeds = peers.filter(({ node }) => node !== name)
+  if (seeds.length === 0 && quickStart !== true && Object(record).view === undefined)
+    process.emitWarning(`${name} has no peers, so it only joins: list the other initial voters`)
   const write = async (number: number, next: unknown): Promise<MembershipInput> => {
     try {
       await files?.write(next)
@@ -83,6 +85,7 @@ export async function voterBacking(name: string, given: JoinOptions): Promise<Ba
     votes: 1,
     options: () => ({
       genesis: [name, ...seeds.map(({ node }) => node)].map((node) => ({ node, votes: 1 })),
+      needsInit: quickStart !== true,
       seeds,
       record,
       inMemory: files === undefined,

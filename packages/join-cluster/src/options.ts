@@ -22,7 +22,7 @@ import type { ClusterView } from './view.ts'
 export interface JoinOptions extends StoreOptions {
   /** The store in which the members agree, such as `postgres(url)`. Nothing else is needed then. */
   readonly store?: Store
-  /** Without a store: the other initial voters. Each needs a `name`, a `listen.port` and the `peerToken`. */
+  /** Without a store: the other initial voters. Each needs a `name`, a `listen.port` and the `peerToken`. With none, it only joins. */
   readonly peers?: readonly { readonly node: string; readonly address: string }[]
   /**
    * Called with each view, and again when it is active. Stop the work that the view gives to others before you return:

@@ -91,6 +91,17 @@ test('voters share the work without a store', async () => {
   await expect.poll(() => shardsOf('worker-0')).toEqual([])
 })
 
+test('a voter without peers and with an empty directory starts no cluster', async () => {
+  const views = []
+  await using member = await joinCluster({
+    ...{ name: 'first', peers: [], listen: { port: 0 }, peerToken: 'the-token-of-this-test' },
+    ...{ dataDir: join(folder, 'replaced'), onView: (view) => views.push(view) },
+  })
+  // Longer than the bootstrap wait.
+  await new Promise((resolve) => setTimeout(resolve, 13_000))
+  expect([views, member.mayContinue()]).toEqual([[], false])
+})
+
 test.each([
   [{}, 'either store or peers'],
   [{ peers: [] }, 'name is missing; peerToken is missing; listen.port is missing'],

@@ -17,6 +17,7 @@ export type {
   RecoveryEvent,
   StandInNews,
 } from './contract/session-types.ts'
+export { VERSION as WIRE_VERSION } from './frames/wire-version.ts'
 export { toEnd } from './ledger/completions.ts'
 export type { Lane, Noted, Pending } from './ledger/lanes.ts'
 export {

@@ -25,8 +25,8 @@ test('the client names its version once, in its first ping', () => {
   const [client, node] = [new wire.PeerVersion(), new wire.PeerVersion()]
   const { send, tell } = connection({ client, node })
   send(ticket)
-  expect(tell(opened)).toMatchObject([{ kind: 'pong', authorityMs: 0, version: 7 }, opened])
-  expect([send(ping, ping), tell(pong)]).toEqual([[{ ...ping, version: 7 }, ping], [pong]])
+  expect(tell(opened)).toMatchObject([{ kind: 'pong', authorityMs: 0, version: 8 }, opened])
+  expect([send(ping, ping), tell(pong)]).toEqual([[{ ...ping, version: 8 }, ping], [pong]])
   expect([client.refusal, node.refusal]).toEqual([undefined, undefined])
 })
 

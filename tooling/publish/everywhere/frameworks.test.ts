@@ -90,7 +90,12 @@ async function planCluster() {
   return {
     env: { HOLDFAST_ADDRESS: `127.0.0.1:${port}`, HOLDFAST_ACCESS_TOKEN: token },
     async up() {
-      const node = await createNode({ name: 'n1', listen: { port }, clientToken: token })
+      const node = await createNode({
+        name: 'n1',
+        listen: { port },
+        clientToken: token,
+        quickStart: true,
+      })
       onTestFinished(() => node.close())
       const cluster = await connect(node.address, { token })
       onTestFinished(() => cluster.close())

@@ -65,6 +65,12 @@ export function addClusterCommands(program: Command, onExitCode: OnExitCode): vo
       const { members } = await import('./inspect/members.ts')
       await view(flags, members)
     })
+  withAccess(program.command('init'))
+    .description('create a new cluster, once, on a running node with a peer token and no peers')
+    .action(async (flags: GlobalOptions) => {
+      const { init } = await import('./maintain/init.ts')
+      await change(flags, init)
+    })
   for (const order of adminCommands) addAdminCommand(program, order, change)
   withAccess(program.command('timing'))
     .description('show or change the timing of the whole cluster')

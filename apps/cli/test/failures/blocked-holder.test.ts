@@ -58,7 +58,7 @@ test('an operator can revoke the lock of a blocked program', async () => {
   expect((await goOn()).stdout).toMatch(/lost (revoked|stalled)/)
 })
 
-test('a program that embeds a node without a store keeps its lock, too', async () => {
+test('a program that embeds a node keeps its lock, too', async () => {
   const { token } = cluster.login
   const { at, goOn } = await startBlocked('import')
   await delay(BLOCK_MS)

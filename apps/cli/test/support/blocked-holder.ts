@@ -2,10 +2,11 @@
 import { execFileSync } from 'node:child_process'
 import { connect } from '@holdfast/client'
 import { embed } from '@holdfast/node'
+import { sqlite } from '@holdfast/store-sqlite'
 
 const [name, file, address] = process.argv.slice(2)
 const token = process.env.HOLDFAST_CLIENT_TOKEN
-const alone = { name: 'e1', listen: { port: 0 }, quickStart: true, timing: 'wan' }
+const alone = { store: sqlite(`${file}.db`), listen: { port: 0 }, quickStart: true, timing: 'wan' }
 await using cluster = await (address
   ? connect(address, { cluster: 'play', token })
   : embed({ ...alone, clientToken: token }))

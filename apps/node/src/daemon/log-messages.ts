@@ -139,10 +139,6 @@ const templates: TemplatesByKind = {
       ? `has bootstrapped its own cluster: its store looks like a copy of that of ${nodes.join(', ')}`
       : `has bootstrapped its own cluster: ${nodes.join(', ')} had stopped writing to its store`,
   ),
-  outgrown: warn(
-    ({ voters }) =>
-      `could bootstrap a second cluster without ${voters.join(', ')} after a lost disk: give it --join and --peers for its next start`,
-  ),
   away: warn(({ forMs }) => `stalled for ${seconds(forMs)}`),
   'clock-jumped': warn(() => 'was suspended, or its clock was set, and renews its lease'),
   refused: recurring(error(({ by, reason }) => `was refused by ${by}: ${reason}`)),

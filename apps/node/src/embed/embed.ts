@@ -77,7 +77,7 @@ const TIMER_MS_MAX = 2 ** 31 - 1
 /**
  * Starts a node in this process and connects to it. Resolves without waiting for membership: calls, like
  * `ready`, wait until the node has joined. Without `onEvent`, problems are logged to standard error. Rejects
- * with `NodeError`, as `createNode` does.
+ * with `NodeError`, as `createNode` does, and without `store` or `peers`.
  */
 export async function embed(options: EmbedOptions | LazyEmbedOptions): Promise<EmbeddedCluster> {
   const { reuse, ...rest } = plainOptions(options, OF_EMBED) ?? {}
@@ -136,6 +136,12 @@ async function nodeFor(
   const begin = async (): Promise<LocalNode> => {
     const made = lazy && typeof given.store === 'function' && { store: given.store() }
     const options = { ...given, ...made, onEvent: given.onEvent ?? troubleLog() }
+    // Each replica would be a cluster of its own, and grant the same locks.
+    if (options.store === undefined && !options.peers?.length) {
+      const sentence =
+        "embed needs a store or peers: give all replicas one store, such as postgres(url), or sqlite('locks.db') on one machine"
+      throw new NodeError(sentence, { code: 'bad-options' })
+    }
     return await startNode(options as StoreNodeOptions | NodeOptions, thread)
   }
   return lazy ? deferredNode(begin, given.clientLimits) : await begin()

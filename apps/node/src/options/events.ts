@@ -38,11 +38,6 @@ export type NodeEvent =
       readonly ofMiB: number
     }
   /**
-   * The cluster has voters that this node's options do not list. With an empty data directory, this node
-   * could bootstrap a second cluster (split brain).
-   */
-  | { readonly kind: 'outgrown'; readonly voters: readonly string[] }
-  /**
    * `calls` calls have now waited 5 s at this master. `mode` and `forMs` describe the first. Each call is
    * reported once.
    */

@@ -29,15 +29,16 @@ export interface NodeEntryOptions {
   readonly weight?: number
   /**
    * True to join an existing cluster. With false, the default, this node and `peers` are the initial voters
-   * of a new one, and all must list the same set.
+   * of a new one, and all must list the same set. A node with a `peerToken` and without `peers` only joins, until
+   * `holdfast init` or `cluster.order('init')` tells it to create a cluster.
    */
   readonly join?: boolean
   /**
    * Bootstraps a new cluster after half a second instead of 11 s. For tests and development. The 11 s let all
    * leases expire from an earlier cluster whose data directories were lost. With `quickStart`, a stalled node
    * or partitioned client of that cluster may still hold a lock that the new cluster grants. A node with
-   * existing data never waits. Nor, normally, does one without `peerToken`, `tls` and `transport`. Default
-   * false.
+   * existing data never waits. With `quickStart` a node without `peers` needs no `holdfast init` either.
+   * Default false.
    */
   readonly quickStart?: boolean
   /**

@@ -45,7 +45,6 @@ import { timingOf } from '../options/check-options.ts'
 import { messageOf } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
 import { announceExit } from './announce-exit.ts'
-import { unlistedVoters } from './bootstrap-delay.ts'
 import { membershipOptions } from './membership-options.ts'
 import type { IncarnationOptions } from './transport-setup.ts'
 
@@ -92,7 +91,6 @@ export class RunningIncarnation {
   #closing: Promise<void> | undefined
   #takesPackets = true
   /** True once the node has warned that the cluster has voters which its options do not list. */
-  #isOutgrown = false
   #endMemoryWatch: (() => void) | undefined
 
   constructor(parts: Parts) {
@@ -309,10 +307,6 @@ export class RunningIncarnation {
     if (view !== undefined) this.#parts.options.tally?.availability.onView(view)
     this.#adjustPeerLimits()
     this.#peerWatch.onMembers((view?.members ?? []).map(({ node }) => node))
-    if (this.#isOutgrown) return
-    const voters = unlistedVoters(this.#parts.options, view)
-    this.#isOutgrown = voters.length > 0
-    if (this.#isOutgrown) this.#notify({ kind: 'outgrown', voters })
   }
 
   /**

@@ -6,6 +6,7 @@ import { createRandom, type Incarnation, type Millis } from '@holdfast/primitive
 import { defined } from '@holdfast/primitives/internal'
 import { timingOf } from '../options/check-options.ts'
 import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
+import { admitsPeers } from './bootstrap-delay.ts'
 
 /** What the daemon and `embed` assume where `createNode` does not. Unlike an option, it cannot conflict with a cluster. */
 export type DaemonDefaults = Pick<MembershipOptions, 'defaultSessionTimeoutMs'>
@@ -65,6 +66,7 @@ export function membershipOptions(
     ...always,
     self,
     genesis: join ? voters : [...voters, { node: name, votes }].sort(byNode),
+    needsInit: admitsPeers(options) && options.quickStart !== true,
     seeds: peers.map(({ node, address }) => ({ node, address })),
     listenMs: start.listenMs,
     inMemory: options.dataDir === undefined,

@@ -79,16 +79,13 @@ test.concurrent('with timing `wan`, nodes gather and take one back over round tr
 
 test.concurrent('the first node of a grown cluster joins it again after a restart without a disk', async (context) => {
   const start = await threePlaces(context)
-  const warnings = []
-  const onEvent = (event) => event.kind === 'outgrown' && warnings.push(event)
-  const n1 = await start('n1', { peers: [], onEvent })
-  const n2 = await start('n2', { join: true, peers: ['n1'], onEvent })
+  const n1 = await start('n1', { peers: [] })
+  const n2 = await start('n2', { join: true, peers: ['n1'] })
   await gathered([n1, n2, await start('n3', { join: true, peers: ['n1'] })])
   // Its two companions need the votes that follow in views of their own.
   for (const node of [n1, n2]) {
     await until(async () => (await node.status()).members.every(({ votes }) => votes === 1))
   }
-  expect(warnings).toEqual([{ kind: 'outgrown', voters: ['n2', 'n3'] }])
   // With `quickStart` a busy machine may end the listening before the others have dialed.
   const back = await start('n1', { peers: [], quickStart: false })
   const seen = new Set<string>()
@@ -132,8 +129,28 @@ test.concurrent('a new cluster grants no lock that a client of its hung predeces
   predecessor.freeze()
   await using successor = await createNode(options)
   await using session = await successor.connect()
+  await session.order('init')
   await using second = await session.lockspace('a').acquire('b')
   expect({ first: first.held, second: second.held }).toEqual({ first: false, second: true })
+})
+
+test.concurrent.for([
+  ['without a data directory', () => ({})],
+  ['that saves no sessions', (dataDir) => ({ dataDir, limits: { restartMs: 0 } })],
+  ['on a socket', (folder) => ({ listen: { port: 0 }, socketPath: `${folder}.sock` })],
+])('a node %s waits for the clients of its killed predecessor', async ([, more], context) => {
+  const folder = await folderOfTest(context)
+  const place = { name: 'n1', listen: { port: await getPort() }, clientToken, timing: 'wan' }
+  const optionsIn = (name: string) => ({ ...place, ...more(join(folder, name)) })
+  const predecessor = await startNodeProcess({ node: { ...optionsIn('old'), quickStart: true } })
+  await using client = await connect(predecessor.address, { token: clientToken })
+  await client.lockspace('a').acquire('b')
+  await predecessor[Symbol.asyncDispose]()
+  const killedAt = performance.now()
+  await using successor = await createNode(optionsIn('new'))
+  await tokenAt(successor)
+  // A stalled client trusts its lock for up to the maximum session lease.
+  expect(performance.now() - killedAt).toBeGreaterThan(10_000)
 })
 
 test.concurrent('fencing tokens rise over restarts of a node that stores nothing', async () => {

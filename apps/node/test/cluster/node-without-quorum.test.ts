@@ -57,7 +57,12 @@ test('a client that waits takes the first node that can grant', async () => {
   await using client = await open([alone.address, `ws://127.0.0.1:${port}`])
   expect(client.canGrant).toBe(false)
   const lock = client.lockspace('test').acquire('x')
-  able = await createNode({ name: 'n1', listen: { port: Number(port) }, clientToken })
+  able = await createNode({
+    name: 'n1',
+    listen: { port: Number(port) },
+    clientToken,
+    quickStart: true,
+  })
   expect((await lock).held).toBe(true)
   expect(client.node).toBe('n1')
 })

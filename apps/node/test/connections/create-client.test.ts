@@ -30,7 +30,13 @@ test.each([0, 60_000])('calls wait for the first node, with mayBlockMs %i', asyn
   await expect(space.acquire('f', { timeoutMs: 300 })).rejects.toThrow('no node has answered')
   expect(warn.mock.calls).toEqual([[expect.stringContaining(`:${port}`), 'HoldfastConnectWarning']])
   await promisify(placeholder.close.bind(placeholder))()
-  const node = await createNode({ name: 'n1', listen: { port }, clientToken: token, timing: 'wan' })
+  const node = await createNode({
+    name: 'n1',
+    listen: { port },
+    clientToken: token,
+    timing: 'wan',
+    quickStart: true,
+  })
   onTestFinished(() => node.close())
   expect(await calls).toEqual(Array(6).fill(true))
   await using stranger = createClient(node.address, { token: `not-${token}` })

@@ -11,7 +11,12 @@ test('clients of each kind of address find the token, and take turns', async () 
   const folder = mkdtempSync(join(tmpdir(), 'hf-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const socketPath = join(folder, 'n 1.sock')
-  await using node = await createNode({ name: 'n1', listen: { port: 0 }, socketPath })
+  await using node = await createNode({
+    name: 'n1',
+    listen: { port: 0 },
+    socketPath,
+    quickStart: true,
+  })
   await using first = await connect(node.address)
   for (const address of [node.address.replace('ws:', 'tcp:'), `unix:${socketPath}`]) {
     await using second = await connect([address])

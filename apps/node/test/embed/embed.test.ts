@@ -18,6 +18,16 @@ async function start(store, options = {}) {
   return cluster
 }
 
+test.each([
+  { name: 'n1' },
+  { name: 'n1', peers: [], peerToken: 'a-token-for-the-nodes' },
+  { name: 'n1', store: undefined, thread: false },
+  { name: 'n1', store: () => undefined, lazy: true },
+])('a replica without a store or peers is refused: %j', async (options) => {
+  const starting = embed({ ...QUIET, ...options }).then((cluster) => cluster.ready())
+  await expect(starting).rejects.toThrow('embed needs a store or peers')
+})
+
 test.for([
   [{}, 'wan'],
   [{ clientToken: 'a-token-for-the-clients' }, 'wan sessionTimeoutMs=10000'],

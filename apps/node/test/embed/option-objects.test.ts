@@ -1,10 +1,13 @@
 /** The options of a node mean the same in any kind of object. */
+import { join } from 'node:path'
 import type { OptionNames } from '@holdfast/primitives/internal'
+import { sqlite } from '@holdfast/store-sqlite'
 import { expect, test } from 'vitest'
 import * as z from 'zod'
 import { createNode, embed } from '../../src/index.ts'
 import { OF_NODE } from '../../src/options/option-names.ts'
 import { optionsSchema } from '../../src/options/option-schema.ts'
+import { folderOfTest } from '../support/folder.ts'
 
 /** An object that has these options only as getters of its class. */
 function asGetters<Options extends object>(options: Options): Options {
@@ -45,7 +48,12 @@ test('`createNode` and `connect` read getters, also nested ones', async () => {
 
 test.each([false, true])('so does `embed`, with lazy: %s', async (lazy) => {
   const connect = asGetters({ name: 'its-program' })
-  await using cluster = await embed(asGetters({ name: 'of-a-class', lazy, connect }))
+  const place = {
+    store: sqlite(join(await folderOfTest(), 'h.db')),
+    listen: { port: 0 },
+    quickStart: true,
+  }
+  await using cluster = await embed(asGetters({ ...place, name: 'of-a-class', lazy, connect }))
   const space = cluster.lockspace('s')
   await space.acquire('a')
   expect(cluster.node).toBe('of-a-class')

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { sqlite } from '@holdfast/store-sqlite'
 import { expect, onTestFinished, test } from 'vitest'
-import { embed } from '../../src/index.ts'
+import { createNode } from '../../src/index.ts'
 import { folderOfTest } from '../support/folder.ts'
 
 const NODE = { quickStart: true, listen: { port: 0 }, clientToken: 'a-token-of-this-test' }
@@ -41,13 +41,16 @@ test.for<[string, Case]>([
 ])('the lock ends before a rival gets it when %s', PATIENT, async ([, given]) => {
   const { embeds, connects, onVoters, ...how } = given
   const file = join(await folderOfTest(), 'holdfast.db')
-  const place = onVoters ? { name: 'n1' } : { store: sqlite(file), thread: false }
-  const cluster = await embed({ ...NODE, ...place, onEvent: () => undefined })
-  onTestFinished(() => cluster.embedded.close())
+  const node = await createNode({
+    ...NODE,
+    ...(onVoters ? { name: 'n1' } : { store: sqlite(file) }),
+  })
+  onTestFinished(() => node.close())
+  const cluster = await node.connect()
   const shop = cluster.lockspace('shop')
   const go = await shop.acquire('go')
 
-  const address = connects && cluster.embedded.address
+  const address = connects && node.address
   const options = connects ?? { ...NODE, ...embeds }
   const holder = spawn(process.execPath, [
     '--conditions=@holdfast/source',

@@ -1,11 +1,14 @@
 // @module-tag slow
 /** Deadlocks of nested calls, across nodes that are processes of their own. */
 import { tracingChannel } from 'node:diagnostics_channel'
+import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, createClient, LockDeadlockError } from '@holdfast/client'
+import { sqlite } from '@holdfast/store-sqlite'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { embed } from '../../src/index.ts'
 import { connectTo, namesOf, nextRound, nodeOf, pairs, token } from '../support/busy-programs.ts'
+import { folderOfTest } from '../support/folder.ts'
 import { type NodeProcess, startNodeProcess } from '../support/node-process.ts'
 
 const ON = { detectDeadlocks: true }
@@ -82,7 +85,8 @@ test('the largest reports fit into their messages', async () => {
 })
 
 test('embed takes the option', async () => {
-  await using cluster = await embed({ ...common, ...ON, name: 'alone' })
+  const store = sqlite(join(await folderOfTest(), 'holdfast.db'))
+  await using cluster = await embed({ ...common, ...ON, store })
   expect(await cross([cluster, cluster])).toEqual(ONE_VICTIM)
 })
 

@@ -384,7 +384,10 @@ export interface ConnectAttempt {
   readonly mayPass: boolean
 }
 
-/** No node could be reached. `attempts` has each address with its cause. */
+/** The `code` of the attempt that has found two running clusters. */
+export const TWO_CLUSTERS = 'two-clusters'
+
+/** No node could be reached, or two clusters answer. `attempts` has each address with its cause. */
 export class ConnectError extends PlainError {
   override readonly name = 'ConnectError'
   readonly code = 'connect-failed'
@@ -396,10 +399,8 @@ export class ConnectError extends PlainError {
   ) {
     const list = attempts.map(({ detail }) => detail).join('; ')
     const isRefused = attempts.some(({ code }) => code === 'refused')
-    super(
-      `${isRefused ? 'no node let this program in' : 'no node could be reached'}: ${list}`,
-      options,
-    )
+    const lead = isRefused ? 'no node let this program in' : 'no node could be reached'
+    super(attempts[0]?.code === TWO_CLUSTERS ? list : `${lead}: ${list}`, options)
     this.attempts = attempts.map((attempt) => ({ mayPass: false, ...attempt }))
   }
 

@@ -2,7 +2,13 @@ import { type ClientLimits, clientLimits, type SessionPort } from '@holdfast/ses
 import { withCallerStack } from '../base/caller-stack.ts'
 import { checkedOptions } from '../base/check-options.ts'
 import { isAddress, readAddresses } from '../connection/addresses.ts'
-import { createPortOpener, OUTLIVE_MS, withReports } from '../connection/dial.ts'
+import {
+  createPortOpener,
+  type Dial,
+  OUTLIVE_MS,
+  withClusterWatch,
+  withReports,
+} from '../connection/dial.ts'
 import { createBranchDial, type DialBranch } from '../connection/direct.ts'
 import { createOtherNodes } from '../connection/node-discovery.ts'
 import { dialForThread, ThreadKeepalive } from '../connection/thread/keepalive.ts'
@@ -30,8 +36,8 @@ export function connect(options?: ConnectOptions): Promise<Cluster>
 /**
  * Opens a session on the first node that answers. `addresses` is an array or a comma-separated string of
  * addresses such as `localhost:7400` or `wss://n1.example.org:7400`. Retries for `patienceMs`. Rejects with
- * `ConnectError`, which lists each address and its failure, with `TypeError` for an invalid option, or with
- * the signal's reason.
+ * `ConnectError`, which lists each address and its failure, or says that two clusters answer. Also rejects
+ * with `TypeError` for an invalid option, or with the signal's reason.
  *
  * Without the option `token` it uses `HOLDFAST_ACCESS_TOKEN` or its file, with `HOLDFAST_TLS_CA`, unless
  * `HOLDFAST_ADDRESS` or `HOLDFAST_CLUSTER` names other nodes. Reads the command's other settings only when
@@ -47,9 +53,11 @@ export async function connect(
 ): Promise<Cluster> {
   const target = readArguments(first, second, 'connect')
   try {
-    return await openWithSettings(target, (list, options) =>
-      openCluster(clusterOptionsOf(list, options), options.signal, branchDialOf(list, options)),
-    )
+    return await openWithSettings(target, (list, options) => {
+      const dial = withClusterWatch(dialForThread, list, options)
+      const settled = clusterOptionsOf(list, options, dial)
+      return openCluster(settled, options.signal, branchDialOf(list, options, dial))
+    })
   } catch (error) {
     throw withCallerStack(error)
   }
@@ -75,9 +83,10 @@ export function createClient(
     throw new TypeError('`signal` and `reconnect: false` need `connect`, not `createClient`')
   const openPort: ClusterOptions['openPort'] = (...how) =>
     openWithSettings(target, async (list, options) => {
-      const settled = clusterOptionsOf(list, options)
+      const dial = withClusterWatch(dialForThread, list, options)
+      const settled = clusterOptionsOf(list, options, dial)
       const port = await settled.openPort(...how)
-      manager.configure(settled, branchDialOf(list, options))
+      manager.configure(settled, branchDialOf(list, options, dial))
       return port
     })
   const manager = createManager({ ...given, openPort: withNoNodeWarning(openPort, true) })
@@ -129,12 +138,16 @@ function isPlainObject(value: unknown): value is ConnectOptions {
   return Object.prototype.toString.call(value) === '[object Object]'
 }
 
-function branchDialOf(list: readonly string[], options: TunedOptions): DialBranch | undefined {
+function branchDialOf(
+  list: readonly string[],
+  options: TunedOptions,
+  dial: Dial,
+): DialBranch | undefined {
   const { direct = true, follow = true } = options
   // `reconnect: false` and a limit on pending calls each imply a single connection.
   const staysOnOne = options.reconnect === false || options.limits?.pendingCallsMax !== undefined
   const follows = follow && list.length === 1
-  return direct && !staysOnOne ? createBranchDial(list, options, follows) : undefined
+  return direct && !staysOnOne ? createBranchDial(list, options, follows, dial) : undefined
 }
 
 /** Connects for the commands of an operator. A node that is full still accepts such a session. Rejects like `connect`. */
@@ -199,12 +212,16 @@ function limitsOf({ limits, sessionTimeoutMs, mayBlockMs = Infinity }: TunedOpti
   }
 }
 
-function clusterOptionsOf(list: readonly string[], options: ConnectOptions): ClusterOptions {
+function clusterOptionsOf(
+  list: readonly string[],
+  options: ConnectOptions,
+  dial: Dial = withClusterWatch(dialForThread, list, options),
+): ClusterOptions {
   const { cluster, token, order, tls, patienceMs, outliveMs, sessionTimeoutMs, ...others } = options
   const { signal, mayBlockMs = Infinity, follow = true, direct, ...clusterOptions } = others
   const limits = limitsOf(options)
   const discovery = follow && list.length === 1 && createOtherNodes(list[0] ?? '', options)
-  const reporting = discovery ? withReports(dialForThread, discovery.onReport) : dialForThread
+  const reporting = discovery ? withReports(dial, discovery.onReport) : dial
   const openPort = withNoNodeWarning(createPortOpener(list, options, reporting))
   const following = discovery && { others: discovery }
   const tokens = discovery ? discovery.tokens : undefined

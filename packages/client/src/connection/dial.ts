@@ -16,6 +16,7 @@ import { JobQueue } from '../base/job-queue.ts'
 import { backoffMs } from '../base/retry.ts'
 import { isAddress, isLocalAddress } from './addresses.ts'
 import { createChannelPort } from './channel-port.ts'
+import { ClusterWatch } from './cluster-watch.ts'
 import { DialOrder, type Seeker } from './dial-order.ts'
 import { firstToAnswer } from './first-to-answer.ts'
 import { withFreshCa } from './fresh-ca.ts'
@@ -75,7 +76,7 @@ const OF_DIAL = optionNames('cluster token order patienceMs outliveMs', {
 export function createPortOpener(
   addresses: readonly string[],
   options: DialOptions = {},
-  dial: Dial = dialOnce,
+  dial: Dial = withClusterWatch(dialOnce, addresses, options),
 ): (
   signal: AbortSignal | undefined,
   others?: ReadonlyMap<string, string>,
@@ -243,6 +244,20 @@ function reportOf(addresses: readonly string[], { port, at }: Dialed): DialRepor
 /** Makes the dial tell node discovery what it has found. */
 export function withReports(dial: Dial, onReport: (report: DialReport) => void): Dial {
   return (addresses, dialing, signal) => dial(addresses, { ...dialing, onReport }, signal)
+}
+
+/** Makes the dial refuse while two clusters answer. All connections of a program must use the one result. */
+export function withClusterWatch(dial: Dial, given: readonly string[], options: DialOptions): Dial {
+  const { token: source, cluster = 'holdfast', tls } = plainOptions(options, OF_DIAL)
+  const watch = new ClusterWatch(given, async (address, signal) => {
+    const token = typeof source === 'function' ? await freshToken(source, signal) : source
+    const dialing = { cluster, token, tokens: new Map(), ...(tls && { tls: withFreshCa(tls) }) }
+    return await dialOne(address, dialing, signal)
+  })
+  return async (addresses, dialing, signal) => {
+    const { port, at } = await dial(addresses, dialing, signal)
+    return { port: await watch.admit(port, addresses.slice(0, at)), at }
+  }
 }
 
 async function dialOne(

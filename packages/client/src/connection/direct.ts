@@ -5,9 +5,8 @@
 import type { NodeName } from '@holdfast/primitives'
 import type { NodeStatus, SessionPort } from '@holdfast/session/internal'
 import { isLocalAddress } from './addresses.ts'
-import { createPortOpener, type DialOptions } from './dial.ts'
+import { createPortOpener, type Dial, type DialOptions } from './dial.ts'
 import { addressFor, isSameEndpoint, textOfAddress } from './member-addresses.ts'
-import { dialForThread } from './thread/keepalive.ts'
 
 /** `outliveMs` caps each lease, and a failover needs as much as the fastest timing gives. */
 const OUTLIVE_MS_MIN = 1_000
@@ -24,11 +23,12 @@ export function createBranchDial(
   given: readonly string[],
   options: DialOptions,
   follows: boolean,
+  dial: Dial,
 ): DialBranch {
   return async (node, status, signal) => {
     const address = directAddress(given, status, node, follows)
     if (address === undefined) throw new Error(`the program has no direct address of ${node}`)
-    const openPort = createPortOpener([address], { ...options, patienceMs: 0 }, dialForThread)
+    const openPort = createPortOpener([address], { ...options, patienceMs: 0 }, dial)
     const port = await openPort(signal)
     if ((port.outliveMs ?? 0) >= OUTLIVE_MS_MIN) return port
     const reason = 'with this outliveMs, a branch could not fail over'

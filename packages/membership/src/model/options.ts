@@ -47,6 +47,11 @@ export interface MembershipOptions {
    */
   readonly genesis: readonly { readonly node: NodeName; readonly votes: number }[]
   /**
+   * With true, a node that is alone in `genesis` bootstraps only after the admin command `init`, and else only joins.
+   * Set it whenever other nodes can join: an empty disk may be the lost one of a grown cluster. Default false.
+   */
+  readonly needsInit?: boolean
+  /**
    * How long this node listens for an existing cluster before it takes part in a bootstrap. If it finds a
    * cluster that lists it, it joins that one. The time should also outlast the leases granted by an earlier
    * incarnation that left no record. Default 0, for a node that no other node can reach.

@@ -16,7 +16,7 @@ import {
 import { parseTiming } from '../model/timing-profiles.ts'
 import { isMember, memberOf, type ProcessId, type View, type ViewMember } from '../model/view.ts'
 import { withTiming } from './agreed-timing.ts'
-import { epochOf, isSelfMember, type State, send } from './state.ts'
+import { awaitsInit, epochOf, isSelfMember, type State, send } from './state.ts'
 
 /**
  * An admin command, parsed from a string such as `remove n3`. Its methods depend only on the view, so all
@@ -271,7 +271,7 @@ function applyCommand(state: State, view: View, text: string): View | undefined 
 
 export function onAdminCommand(state: State, number: number, text: string): void {
   const { view } = state.memory
-  const fault = commandError(state, text)
+  const fault = text.trim() === 'init' ? init(state) : commandError(state, text)
   if (fault !== undefined || view === undefined) {
     state.out.emit({ kind: 'ordered', number, ...(fault === undefined ? {} : { fault }) })
     return
@@ -279,6 +279,18 @@ export function onAdminCommand(state: State, number: number, text: string): void
   state.life.orders.set(number, text)
   answerCommands(state, view)
   forwardCommands(state)
+}
+
+/** Allows the bootstrap, which still waits out `listenMs`. Returns why it does not. */
+function init(state: State): string | undefined {
+  const { self, memory, life, options } = state
+  if (memory.view !== undefined) return `${self.node} belongs to a cluster already`
+  if (life.hasInit) return undefined
+  if (!awaitsInit(state))
+    return `${self.node} needs no init: it creates or joins its cluster by itself`
+  life.hasInit = true
+  state.timers.set('election', Math.max(state.now, life.startedAt + (options.listenMs ?? 0)))
+  return undefined
 }
 
 /** Why this node refuses to forward a command; `undefined` if it accepts it. */

@@ -87,6 +87,7 @@ export function commonState(
       startedAt: now,
       joining: undefined,
       hasMetLeader: false,
+      hasInit: false,
       joined: undefined,
       heartbeats: 0,
       orders: new Map(),

@@ -8,6 +8,8 @@ export interface Lifecycle {
   joining: Joining | undefined
   /** True once this process has had contact with the leader of an agreed view. */
   hasMetLeader: boolean
+  /** True once the admin command `init` has allowed a bootstrap. */
+  hasInit: boolean
   /** The epoch that admitted this process. */
   joined: Epoch | undefined
   /** The number of the last heartbeat that this process sent. */

@@ -99,6 +99,16 @@ export function isVoter(state: State): boolean {
   return state.options.genesis.some(({ node }) => node === state.self.node)
 }
 
+/**
+ * True while a sole initial voter must not bootstrap. It cannot tell its first start from a lost disk, and no other
+ * initial voter would stop it from starting a second cluster.
+ */
+export function awaitsInit(state: State): boolean {
+  const { needsInit = false, genesis } = state.options
+  const isSole = state.memory.view === undefined && genesis.length === 1 && isVoter(state)
+  return needsInit && isSole && !state.life.hasInit
+}
+
 /** True while this incarnation is a member of the latest view. */
 export function isSelfMember(state: State): boolean {
   const { view } = state.memory

@@ -4,7 +4,7 @@ import { votesOf } from '../model/quorum.ts'
 import { isSameProcess } from '../model/view.ts'
 import { unheard } from './admission.ts'
 import type { StoreStatus } from './agreement.ts'
-import { electorateOf, isSelfMember, type State } from './state.ts'
+import { awaitsInit, electorateOf, isSelfMember, type State } from './state.ts'
 
 /**
  * This node's membership state. `ended`: this incarnation will never be a member again, and the node must
@@ -42,6 +42,8 @@ export interface MembershipStatus {
   readonly lateness: number
   /** True while a write to the disk neither succeeds nor fails. */
   readonly isDiskHung: boolean
+  /** True while this node only joins, unless it gets the admin command `init`. */
+  readonly awaitsInit: boolean
   readonly members: readonly MemberStatus[]
   readonly ghosts: readonly { readonly node: NodeName; readonly incarnation: Incarnation }[]
   /** Members from which this process must receive a message before it is admitted. */
@@ -75,6 +77,7 @@ export function statusOf(state: State, now: number): MembershipStatus {
     role: state.life.ended ? 'follower' : state.agreement.role(state),
     lateness: state.condition.lateness,
     isDiskHung: state.condition.isDiskHung,
+    awaitsInit: awaitsInit(state),
     members: (view?.members ?? []).map((member) => ({
       node: member.node,
       id: member.id,

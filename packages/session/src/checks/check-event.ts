@@ -305,6 +305,7 @@ const check = isUnion<SessionEvent>({
     { call: isUint(), sent: isUint(), authorityMs: isMillis },
     {
       version: isUint(),
+      clusterId: isName,
       threat: isReason,
       wantsToken: isFlag,
       extendedMs: isMillis,

@@ -8,7 +8,9 @@ import { olderPeer } from '@holdfast/primitives/internal'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import { offerIn } from '../model/offer.ts'
 
-const VERSION = 7
+export const VERSION = 8
+/** That of 0.4.0. */
+const VERSION_MIN = 7
 const GREETING: SessionEvent = {
   kind: 'pong',
   // No ping has this number.
@@ -62,7 +64,7 @@ export class PeerVersion {
   #hear(peer: Peer, { kind, version }: { readonly kind: string; readonly version?: number }): void {
     if (this.#isKnown || (version === undefined && (kind === 'query' || !this.#isDue))) return
     this.#isKnown = true
-    if ((version ?? 1) < VERSION) this.#refuse(peer, version ?? 1)
+    if ((version ?? 1) < VERSION_MIN) this.#refuse(peer, version ?? 1)
   }
 
   #refuse(peer: Peer, version: number): void {

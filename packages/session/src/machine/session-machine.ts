@@ -320,7 +320,8 @@ export class RoutedSession {
       this.#put({ kind: 'leaving', forMs: event.forMs })
     } else if (event.kind === 'moving') this.#onMoving(event, now)
     else if (event.kind === 'moved') this.#onMoved({ ...event, kind: 'opened' }, now)
-    else if (event.kind === 'closed' && event.reason === 'revoked') this.stop(toEnd(event))
+    else if (event.kind === 'closed' && ['revoked', 'refused'].includes(event.reason))
+      this.stop(toEnd(event))
     else if (event.kind === 'closed') this.#end(toEnd(event))
   }
 

@@ -265,6 +265,8 @@ export type SessionEvent =
       readonly threat?: string
       /** The user has a newer token than this connection has shown. */
       readonly wantsToken?: boolean
+      /** Answers a ping that names version 8 or later, if the node grants a lease. */
+      readonly clusterId?: string
       /** The version of the node: see `wire-version.ts`. */
       readonly version?: number
     }

@@ -112,7 +112,8 @@ export class Service {
     const peers = pods.map((pod) => `${pod.name}=wss://${hostOf(pod)}:7400`).join()
     const shared = {
       peers,
-      peerToken: 'the-token-of-the-nodes',
+      // With a peer token, a single node would wait for `holdfast init`.
+      ...(pods.length > 1 && { peerToken: 'the-token-of-the-nodes' }),
       tlsCert: cert,
       tlsCa: cert,
       tlsKey: key,

@@ -93,7 +93,8 @@ export class NodeSet {
         ...(this.#setup.store && { TMPDIR: member.dataDir, XDG_RUNTIME_DIR: member.dataDir }),
         HOLDFAST_CLIENT_TOKEN: this.#adminToken,
         HOLDFAST_ACCESS_FILE: this.#accessFile,
-        HOLDFAST_PEER_TOKEN: this.#peerToken,
+        // With a peer token, a single node would wait for `holdfast init`.
+        ...(this.#members.size > 1 && { HOLDFAST_PEER_TOKEN: this.#peerToken }),
       },
       log: join(this.#folder, `${member.name}.log`),
     })

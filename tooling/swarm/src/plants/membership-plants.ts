@@ -155,6 +155,14 @@ export const membershipPlants: readonly Bug[] = [
     schedule: 'first-node-lost',
   },
   {
+    name: 'founds-without-init',
+    file: 'packages/membership/src/by-voters/paxos/leadership.ts',
+    find: 'if (!awaitsInit(state)) standForElection(state)',
+    replace: 'standForElection(state)',
+    note: 'a replaced first node with an empty disk starts a second cluster',
+    schedule: 'first-node-replaced',
+  },
+  {
     name: 'only-the-founder-listens',
     file: 'packages/membership/src/by-voters/paxos/acceptor.ts',
     find: '(state.options.listenMs ?? 0)',

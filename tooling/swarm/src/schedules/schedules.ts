@@ -5,6 +5,7 @@ import {
   survivorMissedOrder,
 } from './bootstrap/disasters.ts'
 import { firstNodeLost } from './bootstrap/first-node-lost.ts'
+import { firstNodeReplaced } from './bootstrap/first-node-replaced.ts'
 import { namesakeBehindACut } from './bootstrap/namesake-behind-a-cut.ts'
 import { triedAlone } from './bootstrap/tried-alone.ts'
 import { branchNodeFails } from './failover/branch-node-fails.ts'
@@ -144,6 +145,7 @@ export const schedules: readonly Schedule[] = [
   shrinksQuickly,
   triedAlone,
   namesakeBehindACut,
+  firstNodeReplaced,
   majorityLost,
   allDisksForget,
   survivorMissedOrder,

@@ -45,6 +45,7 @@ export function createNodeProgram(
             options.joinsLater && isBootstrapped && viewIn(record) === undefined
               ? []
               : options.genesis,
+          needsInit: options.needsInit,
           inMemory,
           timing,
           ...(options.store && onStore(options.store, random)),

@@ -84,6 +84,8 @@ export interface SwarmOptions {
   readonly inMemory: readonly NodeName[]
   /** Once the cluster exists, a node without a record is started with `join`. */
   readonly joinsLater?: true
+  /** As in production, a sole initial voter bootstraps only after `init`. The script has to send that. */
+  readonly needsInit?: true
   readonly timing: MembershipTiming
   /** The longest session timeout that the cluster ever has. */
   readonly timeoutMs?: Millis

@@ -1,5 +1,5 @@
 /** Answers pings. Each renews the session's lease, and may tell the deadlock search about its program. */
-import type { Instant } from '@holdfast/primitives'
+import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { LONG_BLOCK_MS, STAND_IN_CALL, wordsOfProgram } from '@holdfast/session/internal'
 import type { Lifetimes } from './lifetimes.ts'
@@ -7,6 +7,9 @@ import type { SessionManagerContext } from './manager-context.ts'
 import type { OpenSession } from './sessions.ts'
 
 type Ping = Extract<SessionCall, { readonly kind: 'ping' }>
+
+/** A client of an earlier version would refuse the field. */
+const CLUSTER_ID_VERSION = 8
 
 export class Pings {
   readonly #context: SessionManagerContext
@@ -47,10 +50,18 @@ export class Pings {
       sent,
       authorityMs,
       ...(threat !== undefined && { threat }),
+      ...this.#clusterFor(ping, grantedMs),
     } as const
     if (!extension) return pong
     const forMs = lifetimes.forClients(extension.forMs)
     return extension.isRegistered ? { ...pong, extendedMs: forMs } : { ...pong, offeredMs: forMs }
+  }
+
+  /** Only a cluster that grants leases can be a second one beside another. */
+  #clusterFor({ version = 0 }: Ping, grantedMs: Millis): { readonly clusterId?: string } {
+    const { view } = this.#context.membership
+    const isDue = view !== undefined && grantedMs > 0 && version >= CLUSTER_ID_VERSION
+    return isDue ? { clusterId: view.clusterId } : {}
   }
 
   #watchBlock(open: OpenSession, isBlocked: boolean, now: Instant): void {

@@ -156,7 +156,13 @@ const NAMED_MAX = 12
 const BOOTSTRAP_HELP =
   'a new cluster needs the same --peers on all first voters, and --join on none'
 
-function beforeFirstView({ self, quorum, missing }: Situation): Trouble {
+function beforeFirstView({ self, quorum, missing, membership }: Situation): Trouble {
+  if (membership.awaitsInit) {
+    return {
+      why: `${self} knows no cluster, and has no peers to ask`,
+      help: `if its cluster exists, start ${self} with --join and --peers; to create a new one, run holdfast init once`,
+    }
+  }
   const names = listed(missing)
   if (!quorum.voters.some(({ node }) => node === self)) {
     const wish = `${self} wants to join a cluster`

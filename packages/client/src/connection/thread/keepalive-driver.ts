@@ -13,6 +13,7 @@ import {
 } from '@holdfast/session/internal'
 import { timeOfDay } from '@holdfast/transport/timers'
 import { createGuardedClock } from '../../base/guarded-clock.ts'
+import { withClusterCheck } from '../cluster-id.ts'
 import { createPortOpener, type DialOptions, dialOnce, OUTLIVE_MS, withReports } from '../dial.ts'
 import { connectionOf, type DialNext, Driver, type DriverOptions } from '../driver.ts'
 import { createOtherNodes, type OtherNodes } from '../node-discovery.ts'
@@ -134,16 +135,20 @@ interface Dials {
   readonly others: OtherNodes | undefined
 }
 
-function dialsOf({ address, given, follows, dialing }: Nodes): Dials {
+function dialsOf({ address, clusterId, given, follows, dialing }: Nodes): Dials {
   const options = dialing as DialOptions
   const others = follows ? createOtherNodes(given[0] ?? '', options) : undefined
   const once = others ? withReports(dialOnce, others.onReport) : dialOnce
   const openPort = createPortOpener(given, { ...options, patienceMs: 0 }, once)
   const tokens = (): Map<string, string> => new Map([...(others?.tokens ?? []), ...dialing.tokens])
+  // A blocked program cannot stop its work, so its locks stay in their cluster. It judges when it runs again.
+  const onLease = (id = clusterId): Promise<string> | undefined =>
+    id === (clusterId ?? id) ? undefined : Promise.resolve('the node is of another cluster')
   return {
     others,
     dialOwn: async (signal) => (await once([address], dialing, signal)).port,
-    dial: (signal, _, seeker) => openPort(signal, tokens(), undefined, true, seeker),
+    dial: async (signal, _, seeker) =>
+      withClusterCheck(await openPort(signal, tokens(), undefined, true, seeker), { onLease }),
   }
 }
 

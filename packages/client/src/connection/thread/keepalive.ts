@@ -27,6 +27,7 @@ const NOTHING: readonly never[] = []
 
 interface RedialablePort extends PortWithToken {
   readonly dialing?: Dialing
+  clusterId?(): string | undefined
 }
 
 /** Dials as `dialOnce` does, and lets the thread do the same later. */
@@ -123,7 +124,8 @@ class SessionLink extends ProgramMemory implements KeepaliveLink {
       outliveMs,
       tokens: tokens ?? new Map(),
     })
-    return { address: port.address ?? '', given, follows: tokens !== undefined, dialing }
+    const [address, clusterId] = [port.address ?? '', port.clusterId?.()]
+    return { address, clusterId, given, follows: tokens !== undefined, dialing }
   }
 
   /** The thread's lease updates since the last call, converted to the clock of `now`. */

@@ -34,6 +34,8 @@ export interface WatchRequest {
 export interface Nodes {
   /** That of the session's route. */
   readonly address: string
+  /** The cluster of the session; `undefined` on a node of 0.4.0. */
+  readonly clusterId: string | undefined
   readonly given: readonly string[]
   /** True if the thread may use discovered addresses. */
   readonly follows: boolean

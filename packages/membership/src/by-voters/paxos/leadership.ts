@@ -11,7 +11,7 @@ import { type Ballot, compareBallots } from '../../model/ballot.ts'
 import type { MessageOf } from '../../model/messages.ts'
 import { memberOf, type ProcessId } from '../../model/view.ts'
 import { tryActivate } from '../../rules/activation.ts'
-import { epochOf, isVoter, send } from '../../rules/state.ts'
+import { awaitsInit, epochOf, isVoter, send } from '../../rules/state.ts'
 import { firstView } from '../bootstrap.ts'
 import { repeatCommit, startActivation } from '../commit.ts'
 import {
@@ -39,7 +39,7 @@ export function onElectionTimeout(state: VoterState): void {
   if (!hasVotingName(state)) return
   if (epochOf(state) === 0) {
     // The bootstrap proposer has listened long enough without finding a cluster.
-    standForElection(state)
+    if (!awaitsInit(state)) standForElection(state)
     return
   }
   state.timers.set('election', state.now + electionWaitMs(state))

@@ -3,7 +3,7 @@ import { type Schedule, staged } from '../script/schedule.ts'
 import { inRounds } from '../script/stage.ts'
 
 /**
- * Split brain: the first node of a grown cluster loses its disk while it is partitioned. Without `join` it
+ * Split brain: the first node of a grown cluster loses its disk while it is partitioned. With `quickStart`, or after a second `init`, it
  * bootstraps a second cluster with the same name, which a new node may join. When the partition heals, that
  * cluster must yield, and its nodes must join the old one.
  */

@@ -17,6 +17,7 @@ import { tryDeployment } from './deployment/trial.ts'
 import { tryFailovers } from './failover/trial.ts'
 import { allFaults } from './faults/all-faults.ts'
 import { readHistory } from './history/read-history.ts'
+import { tryKillAll } from './kill-all/trial.ts'
 import { OUTAGE_EVENTS } from './outages/events.ts'
 import { tryOutages } from './outages/trial.ts'
 import { type Arguments, readArguments } from './run/args.ts'
@@ -41,6 +42,7 @@ const STORE_TRIALS = new Map<Arguments['trial'], typeof tryDeployment>([
   ['async-failover', tryFailovers],
   ['deployment', tryDeployment],
   ['ticket', tryTicket],
+  ['kill-all', tryKillAll],
   ['lease', tryLease],
   ['outages', tryOutages],
 ])

@@ -6,7 +6,7 @@ import { waitUntil } from '../failover/wait.ts'
 import { isWhole } from '../faults/testbed.ts'
 import { addHost, addressOf, LOOPBACK } from '../network/hosts.ts'
 import type { Port } from '../network/switch.ts'
-import { makeCertificate } from '../processes/certificate.ts'
+import { type Certificate, makeCertificate } from '../processes/certificate.ts'
 import { LOOPBACK_URL, type Member, NodeSet, peerUrlOf } from '../processes/node-set.ts'
 import type { ClusterName } from '../run/args.ts'
 import { LANGUAGES, NODE } from './languages.ts'
@@ -14,19 +14,42 @@ import type { Server, Service } from './service.ts'
 
 const CONTENDER = [...NODE, join(import.meta.dirname, 'programs/contender.ts')]
 
-export async function startHoldfast(
+export interface Daemons {
+  readonly nodeSet: NodeSet
+  readonly certificate: Certificate
+  stop(): Promise<void>
+}
+
+/** Starts the database, if the cluster has one. `heal` starts the daemons. */
+export async function provisionDaemons(
   name: ClusterName,
   base: Port,
   folder: string,
-  flags: readonly string[],
-): Promise<Service> {
+  flags: readonly string[] = [],
+): Promise<Daemons> {
   const ports = (name === 'single' ? [1] : [1, 2, 3]).map((index) => base + index)
   const addresses = ports.flatMap((port) => [addressOf(port, 'peers'), addressOf(port, 'clients')])
   const certificate = await makeCertificate(folder, [LOOPBACK, ...addresses])
   const database = name === 'postgres' ? await startDatabase(folder) : undefined
   const nodeSet = new NodeSet(folder, certificate, { base, flags, store: database && STORE_URL })
   for (const _ of ports) await nodeSet.provision({ joins: false })
+  return {
+    nodeSet,
+    certificate,
+    async stop() {
+      await Promise.all(nodeSet.members.map((member) => nodeSet.end(member, 'SIGKILL')))
+      await database?.stop()
+    },
+  }
+}
 
+export async function startHoldfast(
+  name: ClusterName,
+  base: Port,
+  folder: string,
+  flags: readonly string[],
+): Promise<Service> {
+  const { nodeSet, certificate, stop } = await provisionDaemons(name, base, folder, flags)
   const environmentOf = (kind: string, servers: readonly Server[]): NodeJS.ProcessEnv => {
     if (kind === 'embedded')
       return { NEMESIS_STORE: STORE_URL, TMPDIR: mkdtempSync(join(folder, 'tmp-')) }
@@ -52,10 +75,7 @@ export async function startHoldfast(
       argv: CONTENDER,
       env: environmentOf(isEmbedded ? 'embedded' : 'remote', servers),
     }),
-    async stop() {
-      await Promise.all(nodeSet.members.map((member) => nodeSet.end(member, 'SIGKILL')))
-      await database?.stop()
-    },
+    stop,
   }
 }
 
@@ -66,7 +86,7 @@ async function startDatabase(folder: string): Promise<Database> {
   return database
 }
 
-async function heal(nodeSet: NodeSet): Promise<readonly Server[]> {
+export async function heal(nodeSet: NodeSet): Promise<readonly Server[]> {
   const { members } = nodeSet
   for (const member of members) if (member.daemon?.isGone() ?? true) await nodeSet.start(member)
   await waitUntil('the cluster is whole', () => isWhole(nodeSet))

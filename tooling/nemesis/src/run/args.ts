@@ -11,6 +11,7 @@ const TRIALS = [
   'async-failover',
   'deployment',
   'ticket',
+  'kill-all',
   'lease',
   'alerts',
   'outages',
@@ -34,7 +35,7 @@ export interface Arguments {
   readonly scenarios: readonly string[] | undefined
   /** `undefined`: the default of the trial. */
   readonly rounds: number | undefined
-  /** The clusters of the trial `outages`. `undefined`: all. */
+  /** The clusters of the trial `outages` or `kill-all`. `undefined`: all. */
   readonly clusters: readonly ClusterName[] | undefined
   /** Lengthens its outages. */
   readonly longerMs: number | undefined
@@ -47,6 +48,7 @@ export interface Arguments {
 const TRIAL_FLAGS: Readonly<Record<string, readonly string[]>> = {
   deployment: ['events', 'store'],
   alerts: ['scenarios'],
+  'kill-all': ['rounds', 'clusters'],
   outages: ['events', 'rounds', 'clusters', 'longerMs', 'sessionTimeoutMs'],
 }
 const unitsMs = { s: 1_000, m: 60_000, h: 3_600_000 } as const
@@ -97,7 +99,11 @@ export function readArguments(
     .addOption(events)
     .addOption(store)
     .addOption(scenarios)
-    .addOption(ofOutages('--clusters <names...>', 'only these clusters').choices(CLUSTERS))
+    .addOption(
+      new Option('--clusters <names...>', 'only these clusters of outages or kill-all')
+        .choices(CLUSTERS)
+        .implies({ trial: 'outages' }),
+    )
     .addOption(ofOutages('--longer-ms <ms>', 'lengthen each outage').argParser(readMs))
     .addOption(ofOutages('--session-timeout-ms <ms>', 'for the daemons').argParser(readMs))
     .option('--json', 'the outcome as one object', false)
@@ -133,6 +139,8 @@ function conflictIn(
     .find((key) => key in given && !own.includes(key))
   if (unfit !== undefined)
     return `--trial ${trial} takes no --${unfit.replace(/[A-Z]/g, '-$&').toLowerCase()}`
+  if (trial === 'kill-all' && given.clusters?.includes('etcd'))
+    return '--trial kill-all has no cluster etcd'
   const stray = events?.find((name) => outages.includes(name) !== (trial === 'outages'))
   if (stray !== undefined) return `--trial ${trial} has no event ${stray}`
   const event = events?.find((name) => kubernetesEvents.includes(name))

@@ -7,6 +7,7 @@ import {
   type Steps,
   sharedRecordRefusal,
 } from '@holdfast/membership/internal'
+import { sharedTimeouts } from '../shared-timeout.ts'
 import { type Store, StoreSetupError } from '../store.ts'
 import { type PeerKeys, StorePeerKeys } from './peer-keys.ts'
 import type { ProofOfDeath } from './publish-deaths.ts'
@@ -80,6 +81,7 @@ class StoreRegister implements HostRegister {
   readonly #host: SystemHost
   readonly #core: RegisterCore
   readonly #closed = new AbortController()
+  readonly #tableTimeout = sharedTimeouts()
   #onPlace: RegisterOptions['onPlace']
   /** The incarnation last reported to the store. */
   #noted: string | undefined
@@ -137,10 +139,11 @@ class StoreRegister implements HostRegister {
 
   async #run<Result>(
     steps: Steps<Result>,
-    { by, withinMs }: Pick<RegisterRequest, 'by' | 'withinMs'>,
+    { by, withinMs, table }: Pick<RegisterRequest, 'by' | 'withinMs' | 'table'>,
   ): Promise<Result> {
     // Let the state machine time out first: its error message is better.
-    const late = AbortSignal.timeout(Math.ceil(withinMs) + 20)
+    const lateMs = Math.ceil(withinMs) + 20
+    const late = table ? this.#tableTimeout(lateMs) : AbortSignal.timeout(lateMs)
     const signal = AbortSignal.any([late, this.#closed.signal])
     if (!this.#isChecked) await this.#check(signal)
     if (by !== undefined && by.incarnation !== this.#noted) {

@@ -234,3 +234,19 @@ test('a request waits for a node that is away for longer than `patienceMs`', asy
   await startAlone({ listen: { port: Number(new URL(node.address).port) } })
   expect(await asked).toBe('granted')
 })
+
+test('leave signals a callback in its process, and keeps the lock until that has ended', async () => {
+  const node = await startAlone({ limits: { drainMs: 50 } })
+  const space = (await node.connect()).lockspace('a')
+  const began = Promise.withResolvers()
+  const work = space.request('b', async (lock) => {
+    began.resolve()
+    await new Promise((resolve) => lock.signal.addEventListener('abort', resolve))
+    await new Promise((resolve) => setTimeout(resolve, 300))
+    return lock.held
+  })
+  await began.promise
+  const left = node.leave()
+  expect(await work).toBe(true)
+  await left
+})

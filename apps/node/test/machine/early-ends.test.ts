@@ -1,5 +1,6 @@
 /** The saved state of a single node outlives a start that ends early, and nothing that has ended comes back (K6). */
 import { describe, expect, test } from 'vitest'
+import { replay } from '../../src/machine/reservations/log/log.ts'
 import { MachineCluster, named, type StartOptions } from './cluster.ts'
 import { Program } from './program.ts'
 
@@ -152,4 +153,21 @@ test('a second node joins a node that has restored tickets, and the saved state 
   cluster.start('n2')
   cluster.runUntil(() => cluster.machine('n2').reservationCount === 2)
   expect(cluster.records.get('n1')).not.toHaveProperty('saved')
+})
+
+test('the tickets that 0.4.0 has saved move to the log, and a crash revives none', () => {
+  const { cluster } = saved()
+  const { reservations: log, ...record } = Object(cluster.records.get('n1'))
+  const reservations = replay(log.batches)
+  const view = { ...record.view, protocol: 2 }
+  restart(cluster, {
+    record: { ...record, view, saved: { ...record.saved, format: 4, reservations } },
+  })
+  recover(cluster)
+  const session = cluster.session('n1')
+  const end = { kind: 'unreserve', space: 'test', id: 'r.ticket', nonce: 'n' } as const
+  const call = cluster.call('n1', session, end)
+  cluster.runUntil(() => cluster.answer('n1', session, call) !== undefined)
+  expect(cluster.answer('n1', session, call)).toMatchObject({ outcome: 'done' })
+  expect(leftAfterCrash(cluster)).toEqual(['estate', 'job/ran', 'orphan'])
 })

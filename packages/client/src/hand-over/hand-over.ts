@@ -74,8 +74,8 @@ const isRedeemOptions = isShape<RedeemOptions>(
 
 /**
  * Gives the lock up, and resolves with a ticket for it. The lock keeps blocking others until `redeem` takes
- * it or the ticket expires. The program may exit meanwhile. The ticket survives the failure of any one node of
- * several, and on a store the restart of all.
+ * it or the ticket expires. The program may exit meanwhile. The ticket survives the failure of any node, and of
+ * all nodes.
  *
  * Rejects like `unlock`. Rejects with `LockRefusedError` for a child lock, during a conversion, and when the cluster
  * has no room for more tickets. The program then still holds the lock.

@@ -103,7 +103,7 @@ export class Table {
   warnIfOpen(name: string, roles: string | null): void {
     if (roles === null) return
     this.#settings.warn(
-      `${name} holds the secret of the nodes, and is open to ${roles}: unless nodes depend on that, run REVOKE ALL ON ${name} FROM ${roles};`,
+      `${name} is open to ${roles}: whoever may write it can act as a node. Unless nodes depend on that, run REVOKE ALL ON ${name} FROM ${roles};`,
     )
   }
 

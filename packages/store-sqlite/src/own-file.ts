@@ -86,7 +86,7 @@ function protect(file: string, mode: number): void {
   warned.add(file)
   const advice = 'unless nodes of other users depend on that, run chmod 600 on it'
   process.emitWarning(
-    `${file} holds the secret of the nodes, and is open to others: ${advice}`,
+    `${file} is open to others, who can act as a node if they may write it: ${advice}`,
     'HoldfastWarning',
   )
 }

@@ -3,8 +3,8 @@ export interface StoredRecord {
   /** The record's version: 1 to 64 letters and digits, new with each write. */
   readonly stamp: string
   /**
-   * JSON in ASCII: about 1 KB, and 200 bytes for each member. A record with hand-over tickets and `runOnce`
-   * markers has up to 256 KiB more, or three times that if their names are not ASCII. It holds the secret of the nodes, so never log it.
+   * JSON in ASCII: about 1 KB, and 320 bytes for each member. A record with hand-over tickets and `runOnce`
+   * markers has up to 256 KiB more, or three times that if their names are not ASCII. Beside a node of 0.4.0 it holds a secret, so never log it.
    */
   readonly text: string
   /**

@@ -4,7 +4,9 @@ import type { TransportError } from '@holdfast/transport'
 import {
   type Answer,
   answerChallenge,
+  type Dial,
   type Door,
+  dialerTls,
   failureOfConnection,
   failureOfStatus,
   isLoopback,
@@ -79,15 +81,16 @@ export interface SolvedChallenge {
 }
 
 /** Asks the listener for a challenge and answers it. Rejects with `TransportError`. */
-export function solveChallenge(
-  address: string,
-  token: string,
-  signal: AbortSignal,
-): Promise<SolvedChallenge> {
-  const { Agent, get } = http()
-  const agent = new Agent({ keepAlive: true, maxSockets: 1, lookup: lookupInTurn(address) })
-  const url = new URL(address)
-  url.protocol = 'http:'
+export function solveChallenge(dial: Dial, token: string): Promise<SolvedChallenge> {
+  const {
+    target: { address },
+    abandoned: signal,
+  } = dial
+  const url = new URL(address.replace(/^ws/i, 'http'))
+  const isSecure = url.protocol === 'https:'
+  const { Agent, get } = isSecure ? process.getBuiltinModule('node:https') : http()
+  const settings = { keepAlive: true, maxSockets: 1, lookup: lookupInTurn(address) }
+  const agent = new Agent({ ...settings, ...(isSecure && dialerTls(dial)) })
   signal.addEventListener('abort', () => agent.destroy(), { once: true })
   return new Promise((resolve, reject) => {
     const onResponse = (response: IncomingMessage): void => {

@@ -24,9 +24,8 @@ export async function dialWebSocket(dial: Dial): Promise<void> {
   const { role } = options.identity
   const { WebSocket } = wsLibrary()
   // The token itself is sent only after the listener has shown a certificate, or the shared key.
-  const isPlaintext = new URL(address).protocol === 'ws:'
-  const solved =
-    token !== undefined && isPlaintext ? await solveChallenge(address, token, abandoned) : undefined
+  const isHidden = new URL(address).protocol === 'ws:' || options.hidesToken === true
+  const solved = token !== undefined && isHidden ? await solveChallenge(dial, token) : undefined
   if (abandoned.aborted) return
   const authorization =
     token === undefined ? token : (solved?.answer.authorization ?? bearer(token))

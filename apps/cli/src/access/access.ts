@@ -12,6 +12,8 @@ import { nodeVariables, tlsNodeOf } from './node-environment.ts'
 /** How the command reaches the cluster. */
 export interface Access extends Omit<ClientSettings, 'address'> {
   readonly addresses: readonly string[]
+  /** True when the token is from settings that do not name these addresses. They get only a proof of it. */
+  readonly hidesToken?: true
 }
 
 export interface AccessOptions {
@@ -35,10 +37,21 @@ type Environment = Readonly<Record<string, string | undefined>>
  * empty variable counts as unset. `warn` is called for each setting that was given but is ignored.
  */
 export async function readAccess(
-  { address, cluster, tokenFile, store, discovery, json = false }: AccessOptions,
+  options: AccessOptions,
   environment: Environment,
-  warn: (sentence: string) => void = warnOn(json),
+  warn: (sentence: string) => void = warnOn(options.json ?? false),
 ): Promise<Access> {
+  const { isNamed, ...access } = await resolveAccess(options, environment, warn)
+  const isMeant = isNamed || access.token === undefined || Boolean(options.tokenFile?.trim())
+  return isMeant ? access : { ...access, hidesToken: true }
+}
+
+/** `isNamed`: the environment or the settings file names the addresses. */
+async function resolveAccess(
+  { address, cluster, tokenFile, store, discovery }: AccessOptions,
+  environment: Environment,
+  warn: (sentence: string) => void,
+): Promise<Access & { readonly isNamed?: boolean }> {
   const inherited = readVariables(environment)
   const read = [
     ...CLIENT_VARIABLES,
@@ -76,7 +89,8 @@ export async function readAccess(
     return { addresses: await discoverByStore(store, settings.cluster), ...settings }
   }
   if (store !== undefined) warn('--store is not read: you gave --address')
-  if (hasAddress) return { addresses, ...settings }
+  const isNamed = [undefined, inherited['HOLDFAST_ADDRESS']].includes(address)
+  if (hasAddress) return { addresses, ...settings, isNamed }
   const node = await tlsNodeOf(inherited, settings.token)
   if (node !== undefined)
     return { addresses: readTypedAddresses(node.address), ...settings, token: node.token }

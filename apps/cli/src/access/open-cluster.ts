@@ -35,12 +35,12 @@ export function openCluster(
 }
 
 export function dialOptionsOf(access: Access): ConnectOptions {
-  const { cluster, ca, caFile } = access
+  const { cluster, ca, caFile, hidesToken } = access
   const token = tokenSourceOf(access)
   return {
     cluster,
     ...(token === undefined ? {} : { token }),
-    ...(ca && caFile && { tls: { ca, caFile } }),
+    tls: { ...(ca && caFile && { ca, caFile }), ...(hidesToken && { hidesToken }) },
   }
 }
 

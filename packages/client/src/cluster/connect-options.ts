@@ -58,7 +58,13 @@ export const isConnectOptions: Check<ConnectOptions> = isShape<ConnectOptions>(
     tls: secret(
       isShape<NonNullable<ConnectOptions['tls']>>(
         {},
-        { cert: option.pem, key: option.pem, ca: option.pem, caFile: option.text },
+        {
+          cert: option.pem,
+          key: option.pem,
+          ca: option.pem,
+          caFile: option.text,
+          hidesToken: option.flag,
+        },
       ),
     ),
     patienceMs: option.millis,

@@ -40,7 +40,8 @@ export function connect(options?: ConnectOptions): Promise<Cluster>
  * with `TypeError` for an invalid option, or with the signal's reason.
  *
  * Without the option `token` it uses `HOLDFAST_ACCESS_TOKEN` or its file, with `HOLDFAST_TLS_CA`, unless
- * `HOLDFAST_ADDRESS` or `HOLDFAST_CLUSTER` names other nodes. Reads the command's other settings only when
+ * `HOLDFAST_ADDRESS` or `HOLDFAST_CLUSTER` names other nodes. Without `HOLDFAST_ADDRESS` it sends only a proof of that token.
+ * Reads the command's other settings only when
  * `addresses` is `undefined`.
  */
 export function connect(

@@ -67,7 +67,9 @@ async function withToken(options: ConnectOptions, variables: Variables): Promise
     warn: warnOfSettings,
   })
   const token = tokenSourceOf(settings) ?? ''
-  return { ...options, token, ...(ca && caFile && { tls: { ...tls, ca, caFile } }) }
+  // Without that variable nothing says whom the token is for, so these addresses get only a proof of it.
+  const hidden = !('HOLDFAST_ADDRESS' in variables) && { hidesToken: true }
+  return { ...options, token, tls: { ...tls, ...(ca && caFile && { ca, caFile }), ...hidden } }
 }
 
 async function openWithout<Result>(

@@ -38,8 +38,11 @@ export interface DialOptions {
    * The nodes' certificate authority, if it is a private one, and this program's client certificate. `caFile`
    * is read before each connection attempt, so the CA can be rotated. While that file is missing or half
    * written, its last good text counts, or else `ca`.
+   *
+   * With `hidesToken`, a `wss://` address gets only a proof of the access token. That is always so for a token from the
+   * environment, unless `HOLDFAST_ADDRESS` names the address.
    */
-  readonly tls?: TlsSettings & { readonly caFile?: string }
+  readonly tls?: TlsSettings & { readonly caFile?: string; readonly hidesToken?: boolean }
   /**
    * Retry budget for connecting, in ms: how long to retry while every node is down or full. With 0 each
    * address is tried once. A permanent error, such as a wrong token, rejects at once. Default 5,000.
@@ -65,7 +68,7 @@ export const OUTLIVE_MS = 10_000
 const OUTLIVE_MS_MIN = 100
 
 const OF_DIAL = optionNames('cluster token order patienceMs outliveMs', {
-  tls: optionNames('cert key ca caFile'),
+  tls: optionNames('cert key ca caFile hidesToken'),
 })
 
 /**
@@ -160,6 +163,10 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
   ],
   [/^tcp:.*(connection ended|ECONNRESET|another protocol)/, 'if the node uses TLS, write tls://'],
   [/wrong version number/, 'if the other side uses no TLS, write ws://'],
+  [
+    /^wss:.*of another node/,
+    'a balancer needs the token itself, so name its address in HOLDFAST_ADDRESS',
+  ],
   [/alert protocol version/, 'the other side must allow TLS 1.3'],
   [/^ws:.*(socket hang up|status 400)/, 'if the node uses TLS, write wss://'],
 ]
@@ -281,7 +288,7 @@ async function dialOne(
   const transport = (/^ws/i.test(address) ? webSocketTransport : tcpTransport)({
     identity: { cluster, node: name, incarnation, role: 'client' },
     tokens: { client: token },
-    ...(tls === undefined ? {} : { tls }),
+    ...(tls === undefined ? {} : { tls, hidesToken: tls.hidesToken }),
   })
   try {
     const channel = await dialQueueOf(address).run(

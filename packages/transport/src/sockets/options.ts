@@ -93,6 +93,11 @@ export interface SocketTransportOptions {
   /** Takes the place of `tokens.peer` where that is absent, and of `tls` where that is absent beyond loopback. */
   readonly peerKeys?: PeerKeys | undefined
   /**
+   * Over `wss://`, proves the token in place of sending it, as all other protocols do. That takes two requests, which
+   * a balancer must give to the same listener. Default false.
+   */
+  readonly hidesToken?: boolean | undefined
+  /**
    * The address to which `listen` resolves. Set it when others reach this process under another address than
    * the one it listens on. Default: made of host and port.
    */

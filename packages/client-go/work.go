@@ -35,23 +35,25 @@ type RunOnceOptions struct {
 	DueAt time.Time
 	// TakeOver makes the others wait. One starts the job again if it fails or its program dies.
 	TakeOver bool
-	// LeaveMark keeps the others away even if this program dies. All must set it.
+	// Deprecated: Every run leaves a marker.
 	LeaveMark bool
-	// ReturnEarly returns with the end of the job, not after AtLeast. It implies LeaveMark.
+	// ReturnEarly returns with the end of the job, not after AtLeast.
 	ReturnEarly bool
 }
 
 // RunOnce runs a job, unless another program runs it or has started it less
-// than AtLeast ago. It reports whether the job ran here, with the errors of
-// [Client.WithLock]. It fails with [ErrTooLate] when no node could grant within
-// half of AtLeast after DueAt, or within a second if that is more.
+// than AtLeast ago, whatever has become of that program. Only TakeOver repeats
+// a job. It reports whether the job ran here, with the errors of
+// [Client.WithLock], and returns at once when the job fails. It fails with
+// [ErrTooLate] when no node could grant within half of AtLeast after DueAt, or
+// the marker was not stored within all of it. There AtLeast counts as 2 s or more.
 func (c *Client) RunOnce(ctx context.Context, name string, o RunOnceOptions, job Work) (ran bool, err error) {
 	if o.DueAt.IsZero() {
 		o.DueAt = time.Now()
 	}
 	m, atLeast := named("run-once", o.Space, name), o.AtLeast.Milliseconds()
 	m.AtLeastMs, m.DueAt, m.Scoped = &atLeast, o.DueAt.UnixMilli(), true
-	m.TakeOver, m.LeaveMark, m.ReturnEarly = o.TakeOver, o.LeaveMark, o.ReturnEarly
+	m.TakeOver, m.LeaveMark, m.ReturnEarly = o.TakeOver, true, o.ReturnEarly
 	lock, err := c.acquire(ctx, name, m)
 	if errors.Is(err, ErrBusy) {
 		return false, nil

@@ -211,7 +211,7 @@ function addActions(program: Command, on: On): void {
     })
 
   withAccess(program.command('release'))
-    .description('take one lock from its holders, and notify them')
+    .description('take one lock from its holders, or let a job run again')
     .argument(...namesArgument)
     .option(...spaceFlag)
     .option('--force', 'required, because a program may still use the lock')

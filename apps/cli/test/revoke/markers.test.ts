@@ -31,11 +31,20 @@ test.each([
   expect([await isMarked(space, 'job'), await isMarked(space, 'old')]).toEqual([true, true])
 })
 
-test.each(['job', 'old'])('`release` removes the marker of %s', { tags: ['slow'] }, async (job) => {
-  await using cluster = await connectAs('app')
-  const space = cluster.lockspace(job)
-  await leaveAll(space)
-  const { ended } = startCommand(['release', `${job}/ran`, '--space', job, '--force', '--yes'])
-  expect(await ended).toMatchObject({ code: 0 })
-  expect(await isMarked(space, job)).toBe(false)
-})
+test.each([
+  ['job', 'a', ['job', '--space', 'a']],
+  ['job', 'b', ['b/job']],
+  ['job', 'c', ['job/ran', '--space', 'c']],
+  ['old', 'd', ['old/ran', '--space', 'd']],
+])(
+  '`release` removes the marker of %s in %s as %j',
+  { tags: ['slow'] },
+  async (job, name, words) => {
+    await using cluster = await connectAs('app')
+    const space = cluster.lockspace(name)
+    await leaveAll(space)
+    const { ended } = startCommand(['release', ...words, '--force', '--yes'])
+    expect(await ended).toMatchObject({ code: 0 })
+    expect(await isMarked(space, job)).toBe(false)
+  },
+)

@@ -4,12 +4,12 @@ import { run } from '../../src/commands/use/run/run.ts'
 
 vi.mock('@holdfast/client', async (original) => {
   const never = () => new Promise(() => undefined)
-  const acquire = (name, { signal }) =>
-    new Promise((resolve, reject) => {
+  const acquire = (_name, { signal }) =>
+    new Promise((_, reject) => {
       signal.addEventListener('abort', () => reject(signal.reason))
-      if (name === 'late') setTimeout(resolve, 1_100, {})
     })
-  const lockspace = () => ({ acquire, whoHas: never })
+  const tryAcquire = () => new Promise((end) => setTimeout(end, 1_100, { release: vi.fn() }))
+  const lockspace = () => ({ name: 'default', acquire, tryAcquire, whoHas: never })
   const connect = async () => ({ node: 'n1', status: never, lockspace, close: vi.fn() })
   return { ...(await original()), connect }
 })

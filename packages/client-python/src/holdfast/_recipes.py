@@ -114,14 +114,16 @@ def run_once(
     at_least: float,
     due_at: float | None = None,
     take_over: bool = False,
-    leave_mark: bool | None = None,
+    leave_mark: bool | None = True,
     return_early: bool = False,
     space: str | bytes = "default",
     timeout: float | None = None,
 ) -> bool:
     """Runs the job, unless it runs elsewhere or has started less than `at_least` seconds ago.
 
-    Returns whether it ran here. Without `return_early`, a run returns only after `at_least`.
+    That holds whatever has become of the other program: only `take_over` repeats a job.
+    Returns whether it ran here, and without `return_early` only after `at_least`.
+    An error of the job is raised at once.
     """
     flags = {"takeOver": take_over, "leaveMark": leave_mark, "returnEarly": return_early}
     held = None
@@ -141,7 +143,7 @@ async def run_once_async(
     at_least: float,
     due_at: float | None = None,
     take_over: bool = False,
-    leave_mark: bool | None = None,
+    leave_mark: bool | None = True,
     return_early: bool = False,
     space: str | bytes = "default",
     timeout: float | None = None,

@@ -7,7 +7,7 @@ type Fallback = 'noMarker' | 'backUp' | 'discovery' | 'thread'
 /** Node.js puts up to 40 characters before the first line. */
 const WARNINGS: Readonly<Record<Fallback, string>> = {
   noMarker: `runOnce could not store a marker.
-The job may run again within atLeastMs if this program or its node ends.
+The job is done, but with takeOver it may run again if this program ends.
 Keep the job idempotent, and remove this cause:`,
   backUp: `backUpFirst got no backup in time.
 A crash of the node may cost this program its locks. Give a single node a data

@@ -1,127 +1,94 @@
 /**
- * The marker of `runOnce` with `leaveMark`: a reservation on `nightly/ran`, whose range is the wall-clock
- * interval of the run. It blocks only calls for the same interval, and expires after `atLeastMs`.
+ * The marker of a run: a reservation on `nightly/ran`, whose range is the wall-clock interval of the run. It blocks
+ * only calls for the same interval. Each machine takes the time from the clock that fires its timer.
  *
- * Until the reservation is safe, the marker is a persistent lock. If the program dies meanwhile, that remains as an
- * orphan, and the next run removes it.
- *
- * Each machine takes the time from the same clock that fires its timer, so clock skew does not matter.
+ * Invariant: once the job has begun, only the marker's expiry or an operator removes it.
  */
 
-import { warnOfFallback } from '../base/fallback-warning.ts'
+import { LockRefusedError } from '../base/errors.ts'
 import type { Name, RangeLike } from '../base/name.ts'
-import { deadline, type WaitOptions } from '../base/waiting.ts'
-import { backupWait } from '../lock/back-up.ts'
+import type { WaitOptions } from '../base/waiting.ts'
 import type { Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
-import { cancel, reserve, withinLimits } from '../lock/reservation.ts'
-import { INNER_TRY } from '../lock/traces.ts'
-import type { Lockspace } from '../lockspace/lockspace.ts'
+import { newReservationId, reserve, unreserve, withinLimits } from '../lock/reservation.ts'
+import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { DESPITE_DRAIN } from '../manager/drain.ts'
+import { repeatInAnySession } from '../session/queries.ts'
 import { derivedName } from './derived-name.ts'
 
-/** The other programs skip a job once it has its lock, so it must go on. */
-const OF_JOB = { [DESPITE_DRAIN]: true }
-
-export class RunMarker implements AsyncDisposable {
-  /** The marker, while it is a lock of this program. */
-  lock: Lock | undefined
-  readonly #lockspace: Lockspace
-  readonly #name: Name
-  readonly #range: RangeLike | undefined
-  readonly #forMs: number
-  #reservation: { readonly id: string; readonly job: Lock } | undefined
-
-  /** With `forMs` 0 there is no marker. */
-  constructor(lockspace: Lockspace, job: Name, dueAt: number, forMs: number) {
-    this.#lockspace = lockspace
-    this.#name = derivedName(job, 'ran')
-    const start = Math.floor(dueAt)
-    const end = Math.min(start + Math.ceil(forMs) - 1, Number.MAX_SAFE_INTEGER)
-    this.#forMs = end - start + 1
-    this.#range = forMs > 0 ? { start, end } : undefined
-  }
-
-  /** True once this program has set the marker. */
-  get isLeft(): boolean {
-    return (this.#reservation ?? this.lock) !== undefined
-  }
-
-  /** True if another program has marked this interval. Otherwise removes an earlier marker. */
-  async isSet(limits: () => WaitOptions): Promise<boolean> {
-    const range = this.#range
-    if (range === undefined) return false
-    const look = await this.#lockspace.tryAcquire(this.#name, {
-      ...limits(),
-      ...OF_JOB,
-      mode: 'PR',
-      range,
-    })
-    if (look === undefined) return true
-    await look.unlock()
-    // Usually no earlier run has left a marker. A failure is harmless, because an old marker blocks no other
-    // interval.
-    const params = { ...limits(), ...OF_JOB, persistent: false, [INNER_TRY]: true }
-    await this.#lockspace
-      .acquireOrphan(this.#name, params)
-      .then((earlier) => earlier.unlock())
-      .catch(() => undefined)
-    return false
-  }
-
-  /** Sets the marker, and waits until it would survive a crash of the node. `job` is the lock of the job. */
-  async set(job: Lock, limits: WaitOptions): Promise<void> {
-    const range = this.#range
-    if (range === undefined) return
-    const [wait, timeLeft] = [backupWait(limits, false), deadline(limits)]
-    const lock = await this.#lockspace.tryAcquire(this.#name, {
-      ...limits,
-      ...OF_JOB,
-      range,
-      persistent: true,
-    })
-    this.lock = lock
-    if (lock === undefined) return warnOfFallback('noMarker', 'a lock holds the name JOB/ran')
-    const id = await reserveWithin(lock, this.#forMs, timeLeft())
-    if (id === undefined) {
-      await wait(lock)
-      return
-    }
-    this.#reservation = { id, job }
-    this.lock = undefined
-    await lock[Symbol.asyncDispose]()
-  }
-
-  /** Without the job's lock, as after `close`, the reservation stays until it expires. */
-  async endReservation(): Promise<void> {
-    if (this.#reservation === undefined) return
-    const { id, job } = this.#reservation
-    this.#reservation = undefined
-    if (job.held) await cancel(job.handle as LockRecord, id)
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.lock?.[Symbol.asyncDispose]()
-    await this.endReservation()
-  }
+/** The name of the lock on which the job leaves its markers. */
+export function markerName(job: Name): Name {
+  return derivedName(job, 'ran')
 }
 
-/** `undefined` if nothing was reserved. Rejects when the limits end the wait. */
-async function reserveWithin(
-  lock: Lock,
-  forMs: number,
-  limits: WaitOptions,
-): Promise<string | undefined> {
-  const record = lock.handle
-  if (!(record instanceof LockRecord)) {
-    warnOfFallback('noMarker', 'the lockspace is not from this release of the client')
-    return undefined
+interface MarkerTimes {
+  readonly dueAt: number
+  readonly atLeastMs: number
+  /** When the marker expires, counted from `set`. */
+  readonly forMs: number
+}
+
+export class RunMarker {
+  /** True once this program has set the marker. */
+  isLeft = false
+  readonly #lockspace: Lockspace
+  readonly #name: Name
+  readonly #range: RangeLike
+  readonly #forMs: number
+  /** The last reservation that this program has asked for. */
+  #asked: { readonly record: LockRecord; readonly id: string } | undefined
+
+  constructor(lockspace: Lockspace, job: Name, { dueAt, atLeastMs, forMs }: MarkerTimes) {
+    this.#lockspace = lockspace
+    this.#name = markerName(job)
+    const start = Math.floor(dueAt)
+    const end = Math.min(start + Math.ceil(atLeastMs) - 1, Number.MAX_SAFE_INTEGER)
+    this.#range = { start, end }
+    this.#forMs = Math.min(Math.ceil(forMs), Number.MAX_SAFE_INTEGER - start)
   }
-  const terms = { forMs, isMarker: true }
-  return await withinLimits(record, limits, (signal) => reserve(record, terms, signal)).catch(
-    (error: unknown) => {
-      lock.assertHeld()
-      throw error
-    },
-  )
+
+  /** True if a run has marked a part of this interval. */
+  async isSet(limits: WaitOptions): Promise<boolean> {
+    const look = await this.#tryLock('PR', limits)
+    await look?.unlock()
+    return look === undefined
+  }
+
+  /** Resolves when the cluster has committed the marker. The caller holds the lock of the job. */
+  async set(job: Lock, limits: () => WaitOptions): Promise<void> {
+    const lock = await this.#tryLock('EX', limits())
+    const record = lock?.handle ?? job.handle
+    if (!(record instanceof LockRecord))
+      throw new TypeError('`runOnce` needs a lockspace from this copy of the package')
+    const refuse = (why: string): Error => new LockRefusedError(record.subject(), why)
+    if (lock === undefined) throw refuse('a lock holds the name of its marker, which ends in /ran')
+    const [id, terms] = [newReservationId(), { forMs: this.#forMs, isMarker: true }]
+    this.#asked = { record, id }
+    const asking = withinLimits(record, limits(), (signal) => reserve(record, terms, signal, id))
+    this.isLeft = (await asking.finally(() => lock.release())) !== undefined
+    if (!this.isLeft) throw refuse('the node no longer has the lock of the marker')
+  }
+
+  /** Removes what `set` has left in a session that ended. The job must not have begun. */
+  async withdraw(limits: WaitOptions): Promise<void> {
+    const manager = NamedLockspace.contextOf(this.#lockspace)?.manager
+    if (this.#asked === undefined || manager === undefined) return
+    const { record, id } = this.#asked
+    await withinLimits(record, limits, (signal) =>
+      repeatInAnySession(
+        () => manager.next(signal),
+        (session) => unreserve(session, record.resource.space, id, signal),
+      ),
+    )
+    this.#asked = undefined
+  }
+
+  #tryLock(mode: 'PR' | 'EX', limits: WaitOptions): Promise<Lock | undefined> {
+    // A marker with the owner of its lockspace would let that owner repeat the job.
+    const isOwned = NamedLockspace.contextOf(this.#lockspace)?.owner !== undefined
+    const lockspace = isOwned ? this.#lockspace.as(newReservationId()) : this.#lockspace
+    // The other programs skip a job once it has its lock, so it must go on.
+    const options = { ...limits, [DESPITE_DRAIN]: true, mode, range: this.#range }
+    return lockspace.tryAcquire(this.#name, options)
+  }
 }

@@ -21,7 +21,7 @@ import { performance, queueMicrotask, setImmediate } from '@holdfast/transport/t
 import { createAlarm } from '../base/waiting.ts'
 import { RisingTokens } from './rising-tokens.ts'
 import { TestReservations } from './test-reservations.ts'
-import { CallTimeouts } from './timeouts.ts'
+import { CallTimeouts, waitAsProgram } from './timeouts.ts'
 
 const NODE = 'test'
 /** The sessions' clock is frozen, so any duration will do. */
@@ -43,6 +43,8 @@ const STATUS: NodeStatus = {
 interface Connection {
   readonly events: SessionPortEvents
   readonly limits: CallTimeouts
+  /** Each stops a timer that must not outlast the program. */
+  readonly timers: (() => void)[]
 }
 
 export class TestNode {
@@ -77,7 +79,7 @@ export class TestNode {
     this.#put({ kind: 'session-opened', session, label: `session ${session}` })
     return {
       receive: (events) => {
-        this.#connections.set(session, { events, limits })
+        this.#connections.set(session, { events, limits, timers: [] })
         const name = `${NODE}/${session}`
         this.#emit(session, { kind: 'opened', session: name, leaseMs: LEASE_MS, node: NODE })
       },
@@ -116,11 +118,24 @@ export class TestNode {
     } else if (call.kind === 'reserve' || call.kind === 'unreserve') {
       const outcome = this.#reservations.answer(session, call, performance.now())
       this.#emit(session, { kind: 'reserved', call: call.call, outcome })
+      if (call.kind === 'reserve' && call.isMarker) this.#expireAsProgram(session, call)
       this.#put({ kind: 'tick' })
     } else if (isForEngine(call)) this.#put({ kind: 'call', session, call })
     else if (call.kind !== 'ticket') {
       this.#emit(session, refusalOf(call, 'a cluster for tests has no operators: use `createNode`'))
     }
+  }
+
+  /** Fake timers end `atLeastMs`, so they end its marker, too. */
+  #expireAsProgram(
+    session: number,
+    { id, forMs }: Extract<SessionCall, { kind: 'reserve' }>,
+  ): void {
+    const expire = (): void => {
+      this.#reservations.expire(id, performance.now())
+      this.#put({ kind: 'tick' })
+    }
+    this.#connections.get(session)?.timers.push(waitAsProgram(forMs, expire, false))
   }
 
   #ping(session: number, { call, sent, tasks }: Extract<SessionCall, { kind: 'ping' }>): void {
@@ -138,6 +153,7 @@ export class TestNode {
 
   #end(session: number): void {
     this.#connections.get(session)?.limits.stop()
+    for (const stop of this.#connections.get(session)?.timers ?? []) stop()
     if (this.#connections.delete(session)) this.#put({ kind: 'session-closed', session })
   }
 

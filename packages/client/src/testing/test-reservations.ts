@@ -29,6 +29,10 @@ export class TestReservations {
     return 'done'
   }
 
+  expire(id: string, now: Instant): void {
+    if (this.#reserved.spaceOf(id) !== undefined) this.#reserved.remove(id, true, now)
+  }
+
   deadline(): Instant | undefined {
     return this.#reserved.unwanted.size > 0 ? 0 : this.#expiries.next()
   }

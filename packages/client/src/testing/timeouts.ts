@@ -11,10 +11,12 @@ const TIMER_MS_MAX = 2 ** 31 - 1
 const OWN_CALL = Number.MAX_SAFE_INTEGER
 
 /** Waits with the current global timers. A delay beyond their maximum never fires. */
-export function waitAsProgram(ms: Millis, callback: () => void): () => void {
+export function waitAsProgram(ms: Millis, callback: () => void, keepsAlive = true): () => void {
   // The test may switch its fakes on or off before the wait ends.
   const { setTimeout, clearTimeout } = globalThis
   const timer = ms > TIMER_MS_MAX ? undefined : setTimeout(callback, Math.ceil(ms))
+  // A fake timer may be a number.
+  if (!keepsAlive) timer?.unref?.()
   return () => clearTimeout(timer)
 }
 

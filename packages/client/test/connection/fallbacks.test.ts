@@ -56,11 +56,11 @@ test.each([
   expectWarnings('may run again')
 })
 
-test('a marker whose name is busy', async () => {
+test('no job runs without its marker, whose name is busy', async () => {
   const space = await start({})
   await space.acquire('job/ran', { mode: 'PR' })
-  expect(await runOnce(space, 'job', NIGHTLY, String)).toBe(true)
-  expectWarnings('may run again')
+  await expect(runOnce(space, 'job', NIGHTLY, expect.unreachable)).rejects.toThrow('its marker')
+  expectWarnings()
 })
 
 test('backUpFirst without a backup', async () => {

@@ -45,7 +45,13 @@ test.each([
   ],
   ['requestAll', () => freeAfter(1, requestAll(space, ['a/1', 'b'], nothing))],
   ['runOnce elsewhere', () => runOnce(space, 'a/1', nothing, { atLeastMs: 0 })],
-  ['runOnce with a mark', () => runOnce(space, 'b', nothing, { atLeastMs: 1, leaveMark: true })],
+  [
+    'runOnce that finds a marker',
+    async () => {
+      const options = { atLeastMs: 1, dueAt: Date.now() }
+      for (const _ of [0, 1]) await runOnce(space, 'b', nothing, options)
+    },
+  ],
   [
     'tryLock of a file',
     async () =>

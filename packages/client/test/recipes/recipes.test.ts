@@ -281,7 +281,7 @@ describe('runOnce', () => {
       { atLeastMs: 3_600_000, signal: end.signal },
     )
     await expect(failing).rejects.toThrow('the disk is full')
-    await free()
+    await there.acquire('nightly')
   })
 
   test('does not wait for the rest of the time when the lock is lost', async () => {
@@ -313,11 +313,11 @@ describe('runOnce', () => {
   })
 
   test.each([false, true])(
-    'with `leaveMark`, runs once although its program ends early (takeOver: %s)',
+    'runs once although its program ends early (takeOver: %s)',
     async (takeOver) => {
       const job = vi.fn()
       const name = 'n'.repeat(255)
-      const options = { atLeastMs: 3_600_000, takeOver, leaveMark: true }
+      const options = { atLeastMs: 3_600_000, takeOver }
       const running = runOnce(here, name, job, options)
       await expect.poll(() => job.mock.calls.length + node.busyCount).toBe(3)
       await here.whoHas(name)
@@ -325,14 +325,14 @@ describe('runOnce', () => {
       await running
       expect(await runOnce(there, name, job, options)).toBe(false)
       expect(job).toHaveBeenCalledOnce()
-      const next = { atLeastMs: 1, leaveMark: true, dueAt: Date.now() + options.atLeastMs }
+      const next = { atLeastMs: 1, dueAt: Date.now() + options.atLeastMs }
       expect(await runOnce(there, name, job, next)).toBe(true)
     },
   )
 
-  test('without `leaveMark`, a program that ends early leaves nothing', async () => {
+  test('with `leaveMark: false`, a program that ends early leaves nothing', async () => {
     const job = vi.fn()
-    const running = runOnce(here, 'nightly', job, { atLeastMs: Number.POSITIVE_INFINITY })
+    const running = runOnce(here, 'nightly', job, { atLeastMs: Infinity, leaveMark: false })
     await expect.poll(() => job.mock.calls.length).toBe(1)
     await cluster.close()
     await running

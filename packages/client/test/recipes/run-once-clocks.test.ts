@@ -102,6 +102,18 @@ test('a process that stalls during its call does not run the job later', async (
   expect(await running).toBe('lock-timed-out')
 })
 
+test('nor does one that stalls between its lock and its look for a marker', async () => {
+  const space = (await createEngineNode().connect()).lockspace('jobs')
+  const [job, tryAcquire] = [vi.fn(), space.tryAcquire.bind(space)]
+  space.tryAcquire = (name, options) => {
+    if (name === 'nightly/ran' && options.mode === 'PR') vi.advanceTimersByTime(3_000)
+    return tryAcquire(name, options)
+  }
+  const running = endOf(runOnce(space, 'nightly', job, { atLeastMs: 3_000, returnEarly: true }))
+  expect(await running).toBe('lock-timed-out')
+  expect(job).not.toHaveBeenCalled()
+})
+
 test('with takeOver, a machine that is cut off while it waits does not run the job later', async () => {
   const node = createEngineNode()
   const job = vi.fn()

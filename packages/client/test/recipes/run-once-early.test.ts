@@ -52,12 +52,13 @@ describe.each([false, true])('with takeOver %s', (takeOver) => {
     expect(await run(other)).toBe(true)
   })
 
-  test('the signal gives the lock back after the call, too', async () => {
+  test('the signal gives the lock back after the call, too, but the marker stays', async () => {
     const shutdown = new AbortController()
     await run(one, { signal: shutdown.signal })
     shutdown.abort()
     await vi.advanceTimersByTimeAsync(0)
-    expect(await cluster.locks()).toEqual([])
+    expect(await cluster.locks()).toMatchObject([{ resource: { name: 'job/ran' } }])
+    expect(await run(other)).toBe(false)
   })
 })
 

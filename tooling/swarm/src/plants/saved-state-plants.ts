@@ -85,6 +85,14 @@ const bugs: readonly Bug[] = [
     note: 'a purge lets the next machine repeat a job',
     schedule: 'tickets-in-upgrades',
   },
+  {
+    name: 'failure-takes-marker',
+    file: 'packages/client/src/recipes/run-once.ts',
+    find: 'if (leftMs() > 0) early.reject(error)',
+    replace: 'await marker?.withdraw({})',
+    note: 'a job that has failed runs again',
+    schedule: 'tickets-in-upgrades',
+  },
 ]
 
 export const savedStatePlants: readonly Bug[] = bugs.map((bug) => ({ ...bug, programs: true }))

@@ -2,7 +2,7 @@
 import { handOver, OrphanNotFoundError, redeem } from '@holdfast/client'
 import { runOnce } from '@holdfast/client/recipes'
 import { Violation } from '../checkers/checker.ts'
-import { type Job, type JobContext, take } from './jobs.ts'
+import { ABORT_REASON, type Job, type JobContext, take } from './jobs.ts'
 import { delay } from './virtual-system.ts'
 
 /** Longer than any world. */
@@ -10,6 +10,8 @@ const LONG_MS = 3_600_000
 const SPACE = 'reserved'
 /** A purge of this lockspace meets only markers. */
 const MARKED = 'marked'
+/** Few enough that programs meet, and enough that new markers are set until a world ends. */
+const JOBS = 100
 
 function pause({ random, checker }: JobContext): Promise<void> {
   return delay(random.below(random.pick([50, Math.ceil(3 * checker.promiseMs)])))
@@ -95,11 +97,22 @@ const rivalRedeemers: Job = async (context) => {
     throw new Violation('programs', `the ticket for ${name} worked for two redeemers`)
 }
 
-/** The job goes on after the loss of its lock, and looks for its marker, perhaps after a purge. */
+/** The jobs that have begun in each world. */
+const begunIn = new WeakMap<object, Set<string>>()
+
+/**
+ * All programs try the same jobs, and none may begin twice, however it has ended. A job goes on after the loss of its
+ * lock, and looks for its marker, perhaps after a purge.
+ */
 const markedRun: Job = async (context) => {
   const { cluster, checker, random } = context
-  const [name, done] = [random.hex16(), new AbortController()]
+  const [name, done] = [`job-${random.below(JOBS)}`, new AbortController()]
+  const begun = begunIn.get(checker) ?? new Set()
+  begunIn.set(checker, begun)
   const look = async (): Promise<void> => {
+    if (begun.has(name) && checker.keepsReservations)
+      throw new Violation('programs', `${name} has begun twice`)
+    begun.add(name)
     await pause(context)
     // A view change or a failover interrupts a purge.
     if (random.chance(1, 2))
@@ -109,9 +122,10 @@ const markedRun: Job = async (context) => {
         .catch(() => undefined)
     if ((await isFree(context, `${name}/ran`, MARKED)) && checker.keepsReservations)
       throw new Violation('programs', `the marker of ${name} was lost`)
+    if (random.chance(1, 4)) throw ABORT_REASON
   }
   // A simulated wall clock begins in 1970, and may step back. `runOnce` must not take this for a time of the real `Date`.
-  const options = { dueAt: 2 ** 32, atLeastMs: LONG_MS, leaveMark: true, signal: done.signal }
+  const options = { dueAt: 2 ** 32, atLeastMs: LONG_MS, signal: done.signal }
   await runOnce(cluster.lockspace(MARKED), name, () => look().finally(() => done.abort()), options)
 }
 

@@ -43,6 +43,8 @@ interface ResolveOptions {
   readonly mayGuess?: boolean
   /** Also takes the name of a semaphore, and that of a `runOnce` job for its marker. */
   readonly withRecipes?: boolean
+  /** Takes only the latter. */
+  readonly withJobs?: boolean
 }
 
 /** How many names an error suggests. */
@@ -53,7 +55,7 @@ export async function resolveLock(
   cluster: Cluster,
   named: NamedLock,
   terminal: Terminal,
-  { mayGuess = !terminal.json, withRecipes = false }: ResolveOptions = {},
+  { mayGuess = !terminal.json, withRecipes = false, withJobs = false }: ResolveOptions = {},
 ): Promise<ResolvedLock> {
   const typed = named.names.filter((name, at) => name !== '>' || at % 2 === 0).join(' > ')
   const isInSpace = ({ space }: ResourceName): boolean =>
@@ -73,7 +75,8 @@ export async function resolveLock(
   if (web !== undefined) return { resource: addressOf(web.resource), shown: shownName(web) }
   const { same, parts } = await findSimilar(cluster, typed)
   const isGuessing = mayGuess && named.space === undefined
-  const recipe = withRecipes && recipeAmong(parts, typed, named, isGuessing && same.length === 0)
+  const wanted = parts.filter((part) => withRecipes || (withJobs && isMarker(part)))
+  const recipe = recipeAmong(wanted, typed, named, isGuessing && same.length === 0)
   if (recipe) return recipe
   if (isGuessing && same.length > 0) return theOnly(same, typed)
   for (const other of same.slice(0, OFFERED_MAX)) offer('There is a lock', other, terminal)
@@ -182,10 +185,14 @@ async function findSimilar(
   return { same: resourcesOf(all.filter(isSame)), parts: all.filter(isPart) }
 }
 
+export function isMarker(lock: LockReport): boolean {
+  return reservedFor(lock) === 'a runOnce marker'
+}
+
 /** The name that the programmer gave: `exports` for the slot `exports/1`, `nightly` for the marker `nightly/ran`. */
 function recipeOf(lock: LockReport): ResourceName {
   const { resource } = lock
-  if (reservedFor(lock) !== 'a runOnce marker') return semaphoreOf(lock) ?? resource
+  if (!isMarker(lock)) return semaphoreOf(lock) ?? resource
   return { ...resource, name: resource.name.slice(0, -'/ran'.length) }
 }
 

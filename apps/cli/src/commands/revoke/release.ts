@@ -1,11 +1,12 @@
-/** `holdfast release`: revokes one lock from all its holders, and frees its orphans. */
+/** `holdfast release`: revokes one lock from all its holders, frees its orphans, and removes the markers of its job. */
 import {
   CallRefusedError,
   type Cluster,
   type LockReport,
+  type ResourceAddress,
   type SessionReport,
 } from '@holdfast/client'
-import { reservedFor } from '@holdfast/client/internal'
+import { markerName, reservedFor } from '@holdfast/client/internal'
 import { nameOfSession, sessionOf } from '@holdfast/console/internal'
 import { writeResource } from '@holdfast/lock-engine/internal/script'
 import { confirm } from '../../io/confirm.ts'
@@ -15,7 +16,7 @@ import { idOf } from '../inspect/locks-table.ts'
 import { whoHas, whose } from '../inspect/show.ts'
 import { findLocks } from '../queries/find-locks.ts'
 import { connectionsOf, readSessions } from '../queries/find-sessions.ts'
-import { type NamedLock, resolveLock } from '../queries/named-lock.ts'
+import { isMarker, type NamedLock, resolveLock } from '../queries/named-lock.ts'
 import {
   ACK_TIMEOUT_MS,
   assertReason,
@@ -42,8 +43,9 @@ export async function release(
   terminal: Terminal,
 ): Promise<number> {
   assertReason(reason)
-  const { resource, shown } = await resolveLock(cluster, named, terminal, { mayGuess: false })
-  const find = (): Promise<readonly LockReport[]> => findLocks(cluster, { resource })
+  const how = { mayGuess: false, withJobs: true }
+  const { resource, shown } = await resolveLock(cluster, named, terminal, how)
+  const find = (): Promise<readonly LockReport[]> => findWithMarkers(cluster, resource)
   const taken = await listTargets(find)
   if (taken.locks.length === 0) {
     terminal.tell(`no program holds ${shown}`, { event: 'free' })
@@ -57,7 +59,8 @@ export async function release(
     throw usageError([sentence, ...who])
   }
   const name = namesOf(taken.locks.slice(0, 1))
-  terminal.tell(`This takes ${name} from\n${who.join('\n')}`, { event: 'asked' })
+  const again = taken.locks.some(isMarker) ? '\nThe job can then run again.' : ''
+  terminal.tell(`This takes ${name} from\n${who.join('\n')}${again}`, { event: 'asked' })
   if (yes !== true) await confirm(terminal)
   const revoker = new Revoker(cluster, reason, terminal)
   for await (const { left, waitedMs } of whileHeld(taken, find)) {
@@ -74,6 +77,15 @@ export async function release(
   const fields = { event: 'free', orphans: orphans.map((one) => one.resource) }
   terminal.tell(`done: the holders have lost ${name}${rest}`, fields)
   return EXIT.ok
+}
+
+async function findWithMarkers(
+  cluster: Cluster,
+  resource: ResourceAddress,
+): Promise<readonly LockReport[]> {
+  const locks = await findLocks(cluster, { resource })
+  const marked = { ...resource, name: markerName(resource.name) }
+  return [...locks, ...(await findLocks(cluster, { resource: marked })).filter(isMarker)]
 }
 
 /** Requests the revocation of each lock until a node accepts it. */

@@ -33,7 +33,7 @@ export function addRun(program: Command, onExitCode: (code: number) => void): vo
     .option('--slots <count>', 'how many may run at a time; use the same number everywhere')
     .option(
       '--at-least <time>',
-      'keep the lock for at least this time, so that a short job runs on one machine',
+      'run the command at most once in this time, on whichever machine is first; implies -n',
     )
     .option('-w, --wait <time>', 'how long to wait for the lock: 2 or 2s, 500ms, 3m, 1h30m, 30d')
     .option('-n, --nonblock', 'do not wait when another program has the lock')

@@ -6,9 +6,12 @@ import {
   type Lock,
   LockDeniedError,
   LockLostError,
+  LockRefusedError,
+  LockTimeoutError,
   type NodeStatus,
   SessionClosedError,
 } from '@holdfast/client'
+import { RunClaim, timeToClaim } from '@holdfast/client/internal'
 import { semaphore } from '@holdfast/client/recipes'
 import type { Access } from '../../../access/access.ts'
 import { dialOptionsOf } from '../../../access/open-cluster.ts'
@@ -36,6 +39,8 @@ const NO_NODE = { why: 'no node answers', help: 'start a node, or check its addr
 /** The client has a connection, but cannot learn who has the lock. */
 const NO_ANSWER = { why: 'the cluster does not answer', help: 'see `holdfast status`' }
 
+const HAS_RUN = 'the job has run already, and its marker has not expired'
+
 export interface LockRequest {
   readonly name: string
   /** The name of the holder in lists of locks. */
@@ -58,14 +63,13 @@ export interface LockOfRun {
  * The wait survives a node restart: only the initial connect gives up after a few seconds.
  */
 export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
+  if (request.options.atLeastMs > 0) return await claimJob(request)
   const { noWait, waitMs = noWait ? CONNECT_TIMEOUT_MS : undefined } = request.options
-  const startedAt = performance.now()
-  const endsAt = startedAt + (waitMs ?? Number.POSITIVE_INFINITY)
+  const endsAt = performance.now() + (waitMs ?? Number.POSITIVE_INFINITY)
   for (let patienceMs = waitMs ?? CONNECT_TIMEOUT_MS; ; patienceMs = endsAt - performance.now()) {
     const cluster = await connectWithNotice(request, patienceMs)
     try {
       const lock = await acquire(cluster, request, endsAt)
-      assertInTime(request, performance.now() - startedAt)
       // A single-node cluster must persist the session, or a crash of the node would terminate the command.
       const hasBackup = await lock.backUp()
       request.signal.throwIfAborted()
@@ -77,11 +81,40 @@ export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
   }
 }
 
-/** With `-n`, a free lock means that the job has not run. That holds only while another machine would still keep the lock. */
-function assertInTime({ name, options: { noWait, atLeastMs } }: LockRequest, tookMs: number): void {
-  if (!noWait || atLeastMs === 0 || tookMs <= Math.max(atLeastMs / 2, ANSWER_MS)) return
-  const sentence = `${name} was granted too late for --at-least, so the job may have run elsewhere; it does not run here`
-  throw new ExitError(sentence, { exitCode: EXIT.unavailable })
+/** Takes the lock and sets the marker, as `runOnce` does. It tries for as long as that is safe, unless `-w` is shorter. */
+async function claimJob(request: LockRequest): Promise<LockOfRun> {
+  const { name, signal, options } = request
+  const { space, atLeastMs, waitMs = Number.POSITIVE_INFINITY } = options
+  const [dueAt, endsAt] = [Date.now(), performance.now() + waitMs]
+  const cluster = await connectWithNotice(request, Math.min(waitMs, timeToClaim(atLeastMs)))
+  const waiting = new AbortController()
+  void reportTrouble(cluster, request, waiting.signal).catch(() => undefined)
+  try {
+    const timeoutMs = Math.max(endsAt - performance.now(), ANSWER_MS)
+    const terms = { atLeastMs, dueAt, signal, timeoutMs }
+    const lock = await new RunClaim(cluster.lockspace(space), name, terms).take()
+    if (lock === undefined)
+      throw new NotGranted(false, options, (await whoHasIt(cluster, request)) ?? HAS_RUN, {})
+    const hasBackup = await lock.backUp()
+    signal.throwIfAborted()
+    return { cluster, lock, hasBackup }
+  } catch (error) {
+    const failure = await whyNoJob(cluster, request, error)
+    await cluster.close()
+    throw failure
+  } finally {
+    waiting.abort()
+  }
+}
+
+/** The code of a busy lock would be wrong: with `-E 0` a job that ran nowhere would count as done. */
+async function whyNoJob(cluster: Cluster, request: LockRequest, error: unknown): Promise<unknown> {
+  if (!LockTimeoutError.is(error) && !LockRefusedError.is(error)) return error
+  const trouble = LockTimeoutError.is(error) ? await troubleOf(cluster, request) : undefined
+  const what = error.message.replace('`atLeastMs`', '--at-least')
+  const why = trouble === undefined ? '' : `; ${trouble.why}. To help: ${trouble.help}`
+  const sentence = `the command was not started: ${what}${why}`
+  return new ExitError(sentence, { exitCode: EXIT.unavailable, cause: error })
 }
 
 /** True when a new session may succeed. An operator's revocation is final, so it is no outage. */

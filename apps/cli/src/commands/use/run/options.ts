@@ -41,7 +41,7 @@ export interface RunOptions {
   readonly range: RangeLike | undefined
   /** How many commands may run at a time. `undefined`: one. */
   readonly slots: number | undefined
-  /** For how long after its grant the lock is held, even if the command ends earlier. */
+  /** Above 0 the command is a job, as of `runOnce`: for so long no other run of it starts. */
   readonly atLeastMs: number
   readonly noWait: boolean
   /** How long the command waits for the lock and its cluster. `undefined`: for ever. */
@@ -76,6 +76,7 @@ export function readRunFlags(given: string, flags: RunFlags): RunOptions {
     leavesRunning: flags.leaveRunning === true,
     isVerbose: flags.verbose === true,
   }
+  assertJobLock(options)
   if (isFcntl) assertFileLock(options)
   else if (flags.file !== true) assertNoRelativePath(given)
   // Last, so that a usage error creates no file.
@@ -138,6 +139,19 @@ function readOffset(flag: string, text: string): bigint {
   // `flock` reads a number that begins with 0 as octal.
   if (/^(0|[1-9]\d*)$/.test(text)) return BigInt(text)
   throw usageError(`${flag} ${text} must be a number of bytes, without a unit or a leading 0`)
+}
+
+/** The marker of a job stands for its whole name. */
+function assertJobLock({
+  atLeastMs,
+  mode,
+  slots,
+  range,
+}: Omit<RunOptions, 'name' | 'wholeName'>): void {
+  if (atLeastMs === 0 || (mode === 'EX' && slots === undefined && range === undefined)) return
+  throw usageError(
+    '--at-least runs one job under a whole, exclusive lock: leave --shared, --mode, --slots and ranges out, and give each job a name of its own',
+  )
 }
 
 /** `fileLocks` knows only readers and writers. */

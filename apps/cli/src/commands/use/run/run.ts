@@ -111,9 +111,9 @@ async function runUnder(lock: Lock, job: Job): Promise<number> {
       terminal.tell(leftBehind(name, processes), { event: 'left-behind', processes }),
   })
   const end = AbortSignal.any([stop, lock.signal])
-  // With `--at-least`, a short job that starts on all machines runs on one of them.
+  // As in `runOnce`, the lock stays for callers that ignore markers, but a failure is reported at once.
   const restMs = atLeastMs - (performance.now() - since)
-  if (restMs > 0) await delay(restMs, end).catch(() => undefined)
+  if (restMs > 0 && code === EXIT.ok) await delay(restMs, end).catch(() => undefined)
   if (isVerbose) {
     const heldMs = Math.round(performance.now() - since)
     terminal.tell(`held for ${heldMs} ms`, { event: 'ended', code })

@@ -1,0 +1,155 @@
+/**
+ * Decides which program runs a job, for `runOnce` and `holdfast run --at-least`.
+ *
+ * Invariant: a job begins only when its marker is committed, and when its program has held the job's lock ever since
+ * it saw, in time, that there was no marker. *In time* is within half of a marker's life after `dueAt`. The other
+ * half covers the clock skew, so the marker of an earlier run cannot have expired by then.
+ */
+
+import { recipeLabels } from '@holdfast/lock-engine/internal'
+import { delay, performance, timeOfDay } from '@holdfast/transport/timers'
+import { LockLostError, LockTimeoutError } from '../base/errors.ts'
+import { type Name, resourceOf } from '../base/name.ts'
+import {
+  deadline,
+  eitherSignal,
+  TIME_IS_UP,
+  timeoutClock,
+  type WaitOptions,
+} from '../base/waiting.ts'
+import type { Lock } from '../lock/lock.ts'
+import type { AcquireOptions } from '../lock/request-options.ts'
+import type { Lockspace } from '../lockspace/lockspace.ts'
+import { RunMarker } from './run-marker.ts'
+
+/** The shortest life of a marker, in ms. So a call has a second to reach a node, however short `atLeastMs` is. */
+const LIFE_MS_MIN = 2_000
+/** How long the locks of a lost session may remain in a working cluster, in ms: the longest lease, and a recovery. */
+const LINGER_MS = 15_000
+const RETRY_MS = 250
+/** Read before a test fakes it. */
+const TIME_ORIGIN = globalThis.performance.timeOrigin
+/** The losses that an operator or the program itself has asked for. */
+const FINAL_LOSSES: readonly LockLostError['reason'][] = ['revoked', 'asked', 'lockspace-left']
+
+interface RunTerms extends WaitOptions {
+  readonly atLeastMs: number
+  readonly dueAt?: number
+  readonly leaveMark?: boolean
+}
+
+/** How long after its `dueAt` a call may learn that the job has not run, in ms. */
+export function timeToClaim(atLeastMs: number): number {
+  return atLeastMs === 0 ? Number.POSITIVE_INFINITY : Math.max(atLeastMs, LIFE_MS_MIN) / 2
+}
+
+/** The attempt of one program to run a job. */
+export class RunClaim {
+  readonly marker: RunMarker | undefined
+  readonly lockspace: Lockspace
+  readonly name: Name
+  /** What remains of the caller's own limits. */
+  readonly timeLeft: () => WaitOptions
+  /** How long a marker lives, in ms. */
+  readonly lifeMs: number
+  /** The time since the run was due, in ms. */
+  readonly #ageMs: () => number
+
+  constructor(lockspace: Lockspace, name: Name, terms: RunTerms) {
+    const { atLeastMs, leaveMark = true } = terms
+    const { dueAt = timeoutClock.isReal() ? timeOfDay() : programDate() } = terms
+    const [realDueAt, calledAt] = [onRealClock(dueAt), performance.now()]
+    // The monotonic clock stops while the machine is suspended, and the wall clock may be set back.
+    this.#ageMs = () => Math.max(timeOfDay() - realDueAt, performance.now() - calledAt)
+    this.lockspace = lockspace
+    this.name = name
+    this.timeLeft = deadline(terms)
+    this.lifeMs = 2 * timeToClaim(atLeastMs)
+    // A timer may fire before its `dueAt`.
+    const forMs = this.lifeMs + Math.max(0, realDueAt - timeOfDay())
+    const isMarked = leaveMark && atLeastMs > 0
+    this.marker = isMarked ? new RunMarker(lockspace, name, { dueAt, atLeastMs, forMs }) : undefined
+  }
+
+  get isInTime(): boolean {
+    return this.#ageMs() < this.lifeMs / 2
+  }
+
+  /** The lock of the job, when the marker is set. `undefined` if the job runs or has run elsewhere. */
+  async take(): Promise<Lock | undefined> {
+    // A long outage of the store ends the session. Its marker and its locks then prove no other run.
+    for (let doubtsUntil = 0; ; await delay(RETRY_MS)) {
+      const outcome = await this.#tryToTake()
+      if (outcome === 'interrupted') {
+        await this.marker?.withdraw(this.#limits(this.lifeMs / 2))
+        doubtsUntil = performance.now() + LINGER_MS
+      } else if (outcome !== undefined || performance.now() >= doubtsUntil) return outcome
+    }
+  }
+
+  async #tryToTake(): Promise<Lock | undefined | 'interrupted'> {
+    const lock = await this.tryInTime()
+    if (lock === undefined) return undefined
+    try {
+      if (await this.#mark(lock)) return lock
+      await lock[Symbol.asyncDispose]()
+      return undefined
+    } catch (error) {
+      const loss: unknown = lock.signal.reason
+      await lock[Symbol.asyncDispose]()
+      if (!LockLostError.is(loss)) throw error
+      if (this.marker === undefined || FINAL_LOSSES.includes(loss.reason)) throw loss
+      return 'interrupted'
+    }
+  }
+
+  /** False if a marker is there already. */
+  async #mark(lock: Lock): Promise<boolean> {
+    const signal = eitherSignal(this.timeLeft().signal, lock.signal)
+    if (await this.marker?.isSet({ ...this.#limits(this.lifeMs / 2), signal })) return false
+    if (!this.isInTime) throw this.tooLate()
+    // The lock keeps the others away now, so the store may take until the marker would have expired.
+    await this.marker?.set(lock, () => ({ ...this.#limits(this.lifeMs), signal }))
+    lock.assertHeld()
+    return true
+  }
+
+  /** The lock, if it is free and the call is not too late for it. */
+  async tryInTime(params: AcquireOptions = {}): Promise<Lock | undefined> {
+    if (!this.isInTime) throw this.tooLate()
+    const options = { ...params, ...this.#limits(this.lifeMs / 2), label: recipeLabels.runOnce }
+    const lock = await this.lockspace.tryAcquire(this.name, options)
+    // After a stall, a process receives its grant before its timers fire.
+    if (lock === undefined || this.isInTime) return lock
+    lock.release()
+    throw this.tooLate()
+  }
+
+  /** The caller's limits, cut off at that age of the run. */
+  #limits(ageMs: number): WaitOptions {
+    const { timeoutMs: givenMs = Number.POSITIVE_INFINITY, ...rest } = this.timeLeft()
+    const timeoutMs = Math.min(givenMs, Math.max(TIME_IS_UP, ageMs - this.#ageMs()))
+    return Number.isFinite(timeoutMs) ? { ...rest, timeoutMs } : rest
+  }
+
+  tooLate(): Error {
+    const resource = resourceOf({ space: this.lockspace.name, name: this.name })
+    const why = 'the call is too late for its `atLeastMs`, so the job may have run elsewhere'
+    return new LockTimeoutError({ resource, mode: 'EX' }, why)
+  }
+}
+
+function programDate(): number {
+  // biome-ignore lint/style/noRestrictedGlobals: `dueAt` comes from this clock, which a test may fake.
+  return Date.now()
+}
+
+/**
+ * A test may fake `Date`, and still give a real time. The nearer clock is meant, but in a test cluster, whose markers
+ * expire with the fake timers, only `performance.timeOrigin` is real.
+ */
+function onRealClock(dueAt: number): number {
+  const [now, agoByDate] = [timeOfDay(), programDate() - dueAt]
+  const mayBeReal = timeoutClock.isReal() || dueAt === TIME_ORIGIN
+  return mayBeReal && Math.abs(now - dueAt) <= Math.abs(agoByDate) ? dueAt : now - agoByDate
+}

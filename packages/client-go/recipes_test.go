@@ -102,6 +102,18 @@ func TestAnElectionPassesOn(t *testing.T) {
 	}
 }
 
+func TestAFailedJobReturnsAtOnceAndIsNotRepeated(t *testing.T) {
+	a, b := twoClients(t)
+	options, failure := RunOnceOptions{AtLeast: time.Hour}, errors.New("failed")
+	_, err := a.RunOnce(background, t.Name(), options, func(context.Context, *Lock) error { return failure })
+	is(t, err, failure)
+	a.Close()
+	must(t, b.WithLock(background, t.Name(), nothing))
+	ran, err := b.RunOnce(background, t.Name(), options, nothing)
+	must(t, err)
+	equal(t, ran, false)
+}
+
 func TestOnlyAFailedJobIsTakenOver(t *testing.T) {
 	a, b := twoClients(t)
 	options, failure := RunOnceOptions{AtLeast: time.Hour, TakeOver: true, ReturnEarly: true}, errors.New("failed")

@@ -17,8 +17,6 @@ const options = {
   dueAt: performance.timeOrigin,
   // The other machines wait, and one of them goes on when this one dies.
   takeOver: true,
-  // A finished job stays done, even if this process is stopped during `atLeastMs`.
-  leaveMark: true,
 }
 const isMine = await runOnce(cluster.lockspace('jobs'), 'clean-up', options, cleanUp)
 console.log(isMine ? 'this machine has cleaned up' : 'another machine has cleaned up')

@@ -95,6 +95,13 @@ def test_a_job_runs_once(holdfast_kit, again):
     assert run_once("short", id, at_least=0.05)
 
 
+def test_a_failed_job_raises_at_once_and_stays_marked(holdfast_kit):
+    with pytest.raises(ZeroDivisionError):
+        run_once("job", lambda _: 1 / 0, at_least=600)
+    assert holdfast.holders("job/ran")
+    assert not run_once("job", pytest.fail, at_least=600)
+
+
 def test_a_semaphore_object_serves_many_blocks_and_counts_them():
     two = holdfast.Semaphore("a", 2)
     for _ in range(2):

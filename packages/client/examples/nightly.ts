@@ -7,7 +7,6 @@ export async function cleanUpOnce(
   cleanUp: () => Promise<void>,
   atLeastMs = 60_000,
 ): Promise<string> {
-  const options = { atLeastMs, leaveMark: true }
-  const isMine = await runOnce(cluster.lockspace('jobs'), 'nightly', options, cleanUp)
+  const isMine = await runOnce(cluster.lockspace('jobs'), 'nightly', { atLeastMs }, cleanUp)
   return isMine ? 'cleaned up' : 'another machine cleans up'
 }

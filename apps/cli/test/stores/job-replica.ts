@@ -32,7 +32,7 @@ const commands = {
   run: (name) => runOnce(space, name, () => undefined, { atLeastMs, returnEarly: true }),
   // The form of the manual's nightly job, which sets its marker after the work.
   finish: async (name) => {
-    const options = { atLeastMs, dueAt: performance.timeOrigin, takeOver: true, leaveMark: true }
+    const options = { atLeastMs, dueAt: performance.timeOrigin, takeOver: true }
     void runOnce(space, name, () => undefined, options).catch(() => undefined)
     for (;;) {
       const marks = (await Array.fromAsync(cluster.locks({ scope: 'cluster' }))).filter(
@@ -44,7 +44,7 @@ const commands = {
   hang: (name) =>
     new Promise((begun) => {
       const job = () => new Promise(() => begun(true))
-      void runOnce(space, name, job, { atLeastMs, leaveMark: true })
+      void runOnce(space, name, job, { atLeastMs })
     }),
 }
 // A line with several arguments runs the command for each, and answers with as many words.

@@ -118,7 +118,7 @@ function copyOf(options: Config): object {
     query_timeout: 0,
     keepAlive: true,
     keepAliveInitialDelayMillis: 5_000,
-    // For `sendAtOnce`. An older driver ignores it.
+    // For `sendPrepared`. An older driver ignores it.
     pipeline: true,
   }
 }

@@ -74,7 +74,7 @@ export async function transact(client: Client, transaction: Transaction): Promis
   client.on('notice', onNotice)
   const results = await send(client, transaction).finally(() => client.off('notice', onNotice))
   if (transaction.operation === 'write' && warning !== undefined) throw new Error(warning)
-  return [results].flat().flatMap(({ rows }) => rows.flat().map((json) => JSON.parse(json)))
+  return rowsOf(results)
 }
 
 type Results = Promise<QueryArrayResult<string[]>>
@@ -96,18 +96,6 @@ async function sendInTurn(client: Client, transaction: Transaction, all: Stateme
   return await commit(client, all)
 }
 
-/** Takes one round trip. If the opening fails, the transaction is aborted, or else the secret is gone. */
-async function sendAtOnce(client: Client, transaction: Transaction, all: Statement[]): Results {
-  const { stream } = client.connection
-  stream.cork()
-  const first = [client.query(opening(transaction)), client.query(SET_SECRET, [transaction.secret])]
-  const last = commit(client, all)
-  stream.uncork()
-  for (const end of await Promise.allSettled([...first, last]))
-    if (end.status === 'rejected') throw end.reason
-  return await last
-}
-
 function commit(client: Client, statements: readonly Statement[]): Results {
   return client.query<string[]>({ text: [...statements, 'COMMIT'].join(';\n'), ...AS_TEXT })
 }
@@ -117,33 +105,56 @@ const isOwnBackend = new WeakMap<Client, boolean>()
 /** False behind a pooler, which makes up the process id. Its backends change, and others use them, too. */
 async function ownsBackend(client: Client, transaction: Transaction): Promise<boolean> {
   if (!isOwnBackend.has(client)) {
-    const results = await commit(client, [opening(transaction), 'SELECT pg_backend_pid()'])
-    const pid = [results].flat().flatMap(({ rows }) => rows.flat())[0]
-    isOwnBackend.set(client, Number(pid) === Object(client).processID)
+    const [pid] = rowsOf(await commit(client, [opening(transaction), 'SELECT pg_backend_pid()']))
+    isOwnBackend.set(client, pid === Object(client).processID)
   }
   return isOwnBackend.get(client) === true
 }
 
-/** The statement that each backend is known to have prepared. */
-const preparedOn = new WeakMap<Client, Statement>()
+/** What each backend has prepared. The driver prepares `SET_SECRET`, and needs a new name after `DEALLOCATE`. */
+const preparedOn = new WeakMap<Client, { readonly text: Statement; readonly name: string }>()
+let preparations = 0
 
 /**
- * `EXECUTE` shares one message with its COMMIT. The protocol's own prepared statements take several, and a
- * network that fails between them would leave a row locked beyond any timeout.
+ * Takes one round trip, if the driver has pipelines. `EXECUTE` shares one message with its COMMIT. The protocol's own
+ * prepared statements take several, and a network that fails between them would leave a row locked beyond any timeout.
  */
 async function sendPrepared(client: Client, transaction: Transaction, template: Template): Results {
+  const { statements, secret } = transaction
   const { values } = template
   const text = template.text(values.map((_, at) => `$${at + 1}`))
-  // The plan must still be good when a small table has grown.
-  const all = [...transaction.statements, 'SET LOCAL enable_seqscan = off']
-  if (preparedOn.get(client) !== text) {
-    const definition = `PREPARE holdfast_write (${values.map(() => 'text')}) AS ${text}`
-    all.push('DEALLOCATE ALL', definition, `PREPARE holdfast_durable AS ${DURABLE}`)
+  if (preparedOn.get(client)?.text !== text) {
+    preparedOn.delete(client)
+    await commit(client, [
+      opening(transaction),
+      ...statements,
+      'DEALLOCATE ALL',
+      `PREPARE holdfast_write (${values.map(() => 'text')}) AS ${text}`,
+      `PREPARE holdfast_durable AS ${DURABLE}`,
+    ])
+    preparedOn.set(client, { text, name: `holdfast_secret_${++preparations}` })
   }
-  all.push(`EXECUTE holdfast_write (${values.map(literal)})`, 'EXECUTE holdfast_durable')
-  preparedOn.delete(client)
-  const sendAll = Object(client).pipeline === true ? sendAtOnce : sendInTurn
-  const results = await sendAll(client, transaction, all)
-  preparedOn.set(client, text)
-  return results
+  const all = [
+    ...statements,
+    // The plan must still be good when a small table has grown.
+    'SET LOCAL enable_seqscan = off',
+    `EXECUTE holdfast_write (${values.map(literal)})`,
+    'EXECUTE holdfast_durable',
+  ]
+  if (Object(client).pipeline !== true) return await sendInTurn(client, transaction, all)
+  const { stream } = client.connection
+  stream.cork()
+  // If the opening fails, the transaction is aborted, or else the secret is gone.
+  const sent = [
+    client.query(opening(transaction)),
+    client.query({ name: preparedOn.get(client)?.name, text: SET_SECRET, values: [secret] }),
+    commit(client, all),
+  ] as const
+  stream.uncork()
+  for (const end of await Promise.allSettled(sent)) if (end.status === 'rejected') throw end.reason
+  return await sent[2]
+}
+
+function rowsOf(results: Awaited<Results>): unknown[] {
+  return [results].flat().flatMap(({ rows }) => rows.flat().map((json) => JSON.parse(json)))
 }

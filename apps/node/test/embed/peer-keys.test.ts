@@ -2,7 +2,6 @@
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import { openRegister } from '@holdfast/store/register'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { inMemory } from '../../../../packages/store/examples/in-memory.ts'
 import { createNode } from '../../src/index.ts'
 import { bothProtocols } from '../../src/run/transport-setup.ts'
 
@@ -16,7 +15,14 @@ function newStore(
   records: Map<string, unknown>,
   description = `memory ${process.pid} ${stores++}`,
 ) {
-  return { ...inMemory(records), description }
+  return {
+    description,
+    check: async () => undefined,
+    read: async (name) => records.get(name),
+    swap: async (name, expected, next) =>
+      records.get(name)?.stamp === expected && Boolean(records.set(name, next)),
+    close: async () => undefined,
+  }
 }
 
 async function startNode(store, name: string, host: string, more = {}) {

@@ -58,12 +58,13 @@ int read_settings(struct handle *h) {
 
 void put_hello(const struct handle *h, struct text *text) {
   char name[PROGRAM_BYTES_MAX + 1];
-  snprintf(name, sizeof name, "%s", program_invocation_short_name);
+  // By this suffix a node keeps Linux's rule: orphans end with their node, and touch no disk.
+  snprintf(name, sizeof name, "%.55s (libdlm)", program_invocation_short_name);
   for (char *at = name; *at; at++)
     if (*at < ' ' || *at > '~') *at = '?';
   put_kind(text, "hello");
   put_number(text, "version", 1);
-  if (*name) put_text(text, "name", name);
+  put_text(text, "name", name);
   put_number(text, "pid", getpid());
   if (h->token) put_text(text, "token", h->token);
   put_end(text);

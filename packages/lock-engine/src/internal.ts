@@ -50,6 +50,7 @@ export { isPlainCall, isPlainLabel, isPlainTimeout } from './model/plain-calls.t
 export { endOf, isSame as isSameRange, overlaps, startOf } from './model/range.ts'
 export { isStandby, recipeLabels } from './model/recipe-labels.ts'
 export { candidatesOf, directoryNode } from './model/rendezvous.ts'
+export type { LockBacking } from './model/reservation.ts'
 export { endedByClient, reservationPrefix } from './model/reservation.ts'
 export { hasInName, isKey, keyLengthMax, keyOf, keyOfPath, showKey } from './model/resource-key.ts'
 export type { LedgerEntry, LedgerPlace } from './model/route.ts'

@@ -17,6 +17,7 @@ import { AdminCommands } from './operators/admin-commands.ts'
 import { AdminHandler } from './operators/admin-handler.ts'
 import { createOutbox, type Outbox } from './peers/outbox.ts'
 import { VoterLog } from './reservations/log/voter-log.ts'
+import { PersistentLocks } from './reservations/persistent-locks.ts'
 import { takeReservationCall } from './reservations/reservation-calls.ts'
 import { Restart } from './restart/restart.ts'
 import { SavedRecord } from './restart/saved-record.ts'
@@ -37,6 +38,7 @@ export class NodeParts {
   readonly log: VoterLog
   readonly locks: LockLayer
   readonly engine: LockEngine
+  readonly persistentLocks: PersistentLocks
   readonly sessionManager: SessionManager
   readonly restart: Restart
   readonly operators: AdminHandler
@@ -66,6 +68,7 @@ export class NodeParts {
     })
     this.locks = this.#createLockLayer(options)
     this.engine = this.locks.engine
+    this.persistentLocks = this.#createPersistentLocks()
     const keptMs = keptMsOf(options)
     this.sessionManager = this.#createSessionManager(limits, keptMs > 0, options.idOf)
     const parts = {
@@ -119,6 +122,18 @@ export class NodeParts {
     }
   }
 
+  #createPersistentLocks(): PersistentLocks {
+    return new PersistentLocks({
+      self: this.self.node,
+      engine: this.engine,
+      reservations: this.locks.reservations,
+      view: () => this.membership.view,
+      session: (session) => this.sessionManager.get(session),
+      isMoving: (session) => (this.routes.table.get(session)?.phase ?? 'serving') !== 'serving',
+      notify: (session, event, now) => this.sessionManager.notify(session, event, now),
+    })
+  }
+
   #createRoutes(): Routes {
     return new Routes({
       self: this.self.node,
@@ -150,6 +165,7 @@ export class NodeParts {
       maxExtendedMs: (now) => (this.record.isClean ? 0 : this.shutdown.maxLeaseMs(now)), // T8
       extendOnDisk: (route, forMs, onSaved, now) =>
         this.restart.list.extend(route, forMs, onSaved, now),
+      execute: (session, call, now) => this.persistentLocks.call(session, call, now),
       reserve: (session, call, now) =>
         takeReservationCall(this.locks, this.#callerOf(session), call, now),
       idOf,
@@ -195,6 +211,7 @@ export class NodeParts {
         routes: this.routes,
         log: this.log,
         isActing: () => this.isActing && this.restart.saving.phase !== 'writing',
+        persistentLocks: () => this.persistentLocks,
         giveCall: (now) => this.#giveCall(now),
         handleAdminMessage: (from, message, now) => this.operators.rpc.receive(from, message, now),
         onSession: (output, now) => this.#onSession(output, now),
@@ -253,6 +270,6 @@ export class NodeParts {
     else if (output.kind === 'orphans-taken') this.operators.onOrphansTaken(output)
     else if (output.kind !== 'event') return
     else if (output.event.kind === 'report') this.operators.locks(session, output.event, now)
-    else this.sessionManager.notify(session, output.event, now)
+    else this.persistentLocks.onEvent(session, output.event, now)
   }
 }

@@ -151,7 +151,7 @@ test('a second node joins a node that has restored tickets, and the saved state 
   restart(cluster)
   recover(cluster)
   cluster.start('n2')
-  cluster.runUntil(() => cluster.machine('n2').reservationCount === 2)
+  cluster.runUntil(() => cluster.machine('n2').reservationCount === ALL.length)
   expect(cluster.records.get('n1')).not.toHaveProperty('saved')
 })
 

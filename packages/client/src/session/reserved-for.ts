@@ -12,5 +12,5 @@ export function reservedFor(
   const isReserved = session === String(reservedSession)
   const isRun = resource?.name.endsWith('/ran') && (range?.start ?? 0n) >= MARKER_START_MIN
   if (isRun && (isReserved || persistent)) return 'a runOnce marker'
-  return isReserved || handedOver ? 'a hand-over ticket' : undefined
+  return (isReserved && !persistent) || handedOver ? 'a hand-over ticket' : undefined
 }

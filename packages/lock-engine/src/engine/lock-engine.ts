@@ -8,6 +8,7 @@ import type { LockSummary } from '../inspect/lock-summary.ts'
 import type { LongWait } from '../inspect/long-waits.ts'
 import type { EngineLockReport, HeldReport, SessionCounts } from '../inspect/reports.ts'
 import type { EngineCall, EngineEvent, LockCall, ResourceName } from '../model/messages.ts'
+import type { LockBacking } from '../model/reservation.ts'
 import type { LedgerEntry, LedgerPlace, Route } from '../model/route.ts'
 import type { TaskWait } from '../model/task-wait.ts'
 import type { EngineView } from '../model/view.ts'
@@ -223,6 +224,13 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
     readonly unwanted: ReadonlySet<string>
     /** The claim of a session's lock as text. `undefined` unless it is a granted root lock of that lockspace. */
     claimOf(session: number, lock: number, space: string): string | undefined
+    /** True if the lock has reservations, own or inherited. These two are cheaper than `backingOf`. */
+    isBacked(session: number, lock: number): boolean
+    isPersistent(session: number, lock: number): boolean
+    /** `undefined` once the session has ended or moved. */
+    backingOf(session: number, lock: number): LockBacking | undefined
+    /** The reservations that back the lock of that name. */
+    backing(name: string): readonly { readonly id: string; readonly text: string }[]
     /** The lockspace of a reservation. */
     spaceOf(id: string): string | undefined
     /** Ignores a known id, and a malformed claim. */

@@ -2,10 +2,17 @@
 import type { Instant } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 import type { HeldLock } from '../holder/lock.ts'
+import { flag, has } from '../model/flags.ts'
 import { priorityDefault } from '../model/limits.ts'
 import { type LockMode, rankOf } from '../model/lock-mode.ts'
-import { keyOf, nameOf, type ResourceKey } from '../model/resource-key.ts'
-import { parseClaim, type ReservedClaim } from '../protocol/reserved-claim.ts'
+import type { LockBacking } from '../model/reservation.ts'
+import { keyOfPath, nameOf, type ResourceKey, rootOf } from '../model/resource-key.ts'
+import {
+  lockName,
+  parseClaim,
+  type ReservedClaim,
+  textOfRange,
+} from '../protocol/reserved-claim.ts'
 import type { ReclaimTables } from '../reclaim/tables.ts'
 import type { Job } from '../services/long-work.ts'
 
@@ -36,6 +43,47 @@ export class ReservedLocks {
     return claim.space === space && lock.key === lock.tree.key ? JSON.stringify(claim) : undefined
   }
 
+  isPersistent(session: number, lock: number): boolean {
+    return has(this.#tables.holders.registry.lockOf(session, lock)?.traits ?? 0, flag.persistent)
+  }
+
+  isBacked(session: number, number: number): boolean {
+    const { masters, holders } = this.#tables
+    const { byName } = masters.placeholders.backings
+    if (byName.size === 0) return false
+    if (holders.registry.lockOf(session, number)?.inherits !== undefined) return true
+    return byName.has(this.#nameOf(session, number) ?? '')
+  }
+
+  backingOf(session: number, number: number): LockBacking | undefined {
+    const { lone, holders } = this.#tables
+    const name = this.#nameOf(session, number)
+    if (name === undefined) return undefined
+    lone.unfoldOne(session, number)
+    const lock = holders.registry.lockOf(session, number)
+    if (lock?.granted === undefined || lock.unlock !== undefined) return { name }
+    // The holder may write a newer value at any time.
+    const { value: _, ...claim } = claimOf(lock, lock.granted)
+    const text = JSON.stringify({ ...claim, backs: name })
+    const { inherits, parent } = lock
+    return { name, claim: text, inherits, stays: stays(lock), parent: parent?.sessionLock }
+  }
+
+  #nameOf(session: number, lock: number): string | undefined {
+    const { holders, view } = this.#tables
+    const entry = holders.registry.sessions.get(session)
+    if (entry === undefined || entry.phase === 'replaced') return undefined
+    return lockName(
+      view,
+      { holder: view.self, session, route: holders.registry.routes.get(session)?.route },
+      lock,
+    )
+  }
+
+  backing(name: string): readonly { readonly id: string; readonly text: string }[] {
+    return [...(this.#tables.masters.placeholders.backings.byName.get(name)?.reservations ?? [])]
+  }
+
   spaceOf(id: string): string | undefined {
     return this.#tables.masters.placeholders.byId.get(id)?.claim.space
   }
@@ -45,8 +93,8 @@ export class ReservedLocks {
     const claim = masters.placeholders.byId.has(id) ? undefined : parseClaim(text)
     if (claim === undefined) return
     this.#tables.now = now
-    const key = keyOf(claim)
-    masters.placeholders.add({ id, key, claim, lock: holders.registry.nextNumber() })
+    const key = keyOfPath(claim)
+    masters.placeholders.add({ id, key, text, claim, lock: holders.registry.nextNumber() })
     this.#place(key)
   }
 
@@ -64,20 +112,27 @@ export class ReservedLocks {
   /** Masters the reserved names that recovery has left without a master, so that operators see them. */
   *open(): Job {
     const { masters, directory, view } = this.#tables
-    for (const { key } of masters.placeholders.byId.values()) {
+    for (const reserved of masters.placeholders.byId.values()) {
+      const key = rootOf(reserved.key)
       const counter = masters.trees.get(key) ? undefined : directory.counterOfNew(key)
       if (counter !== undefined)
         directory.index(key, { master: view.self, takenOver: masters.trees.appoint(key, counter) })
-      yield this.#place(key)
+      yield this.#place(reserved.key)
     }
   }
 
   #place(key: ResourceKey): void {
     const { masters, lone } = this.#tables
-    lone.unfoldKey(key)
+    lone.unfoldKey(rootOf(key))
     const tree = masters.trees.treeOf(key)
     if (tree?.state === 'open') masters.placeholders.place(masters.trees.resourceIn(tree, key))
   }
+}
+
+function stays({ granted, unlock, traits, below = new Set() }: HeldLock): boolean {
+  if (granted === undefined || unlock !== undefined) return false
+  for (const child of below) if (stays(child)) return true
+  return has(traits, flag.persistent)
 }
 
 function claimOf(lock: HeldLock, mode: LockMode): ReservedClaim {
@@ -88,7 +143,7 @@ function claimOf(lock: HeldLock, mode: LockMode): ReservedClaim {
   return defined<ReservedClaim>({
     ...nameOf(key),
     mode,
-    range: range && `${range.start}-${range.end}`,
+    range: textOfRange(range),
     owner,
     label,
     priority: priority === priorityDefault ? undefined : priority,

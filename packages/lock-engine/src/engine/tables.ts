@@ -205,6 +205,10 @@ export class Tables implements MasterServices, LockTables {
     this.graph.watch(copy)
   }
 
+  get placeholders(): MasterTable['placeholders'] {
+    return this.masters.placeholders
+  }
+
   passAgain(resource: Resource, freed: readonly Freed[]): void {
     this.masters.passes.add(resource, freed)
   }

@@ -61,6 +61,7 @@ export function onGranted(engine: Services, lock: HeldLock, granted: Granted): v
   applyParams(lock, pending)
   if (granted.adopted !== undefined) {
     noteAdopted(lock, granted.adopted.from)
+    if (granted.inherits !== undefined) lock.inherits = granted.inherits
     lock.priority = granted.adopted.priority ?? priorityDefault
   }
   const useValue = has(pending.flags, flag.useValue)

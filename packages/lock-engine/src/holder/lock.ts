@@ -171,6 +171,8 @@ interface Sent {
 export interface HeldLock extends Identity, Grant, Calls, Sent {
   /** Absent for an ordinary lock. */
   survival: Survival | undefined
+  /** The backings of the orphan that this lock has adopted: see `../master/backings.ts`. */
+  inherits?: readonly string[]
 }
 
 /** A tree of resources on which this node has locks. */

@@ -157,6 +157,7 @@ export function grantedMessage(copy: MasterCopy, withValue: boolean, alternate: 
   if (pending?.demoted === true) message.demoted = true
   if (alternate) message.alternate = true
   if (survival?.adopted !== undefined) message.adopted = survival.adopted
+  if (survival?.inherits !== undefined) message.inherits = survival.inherits
   return message
 }
 
@@ -191,6 +192,7 @@ export function deny(master: MasterServices, copy: MasterCopy, denial: Denial): 
  * another pass is scheduled (`passAgain`) and runs before the next input.
  */
 export function pass(master: MasterServices, resource: Resource, freed: Freed[]): void {
+  if (resource.tree.state === 'open' && master.placeholders.settle(resource)) freed.push(undefined)
   const isOver =
     grantConversions(master, resource, freed) && grantAll(master, resource, 'waiting', freed)
   if (!isOver) master.passAgain(resource, freed)

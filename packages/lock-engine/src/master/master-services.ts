@@ -5,6 +5,12 @@ import type { Freed, MasterCopy, Resource } from './resource.ts'
 
 /** The services that master code uses, including its callbacks into other tables. */
 export interface MasterServices extends Services, ClusterView {
+  /** See `placeholders.ts`. */
+  readonly placeholders: {
+    settle(resource: Resource): boolean
+    passOn(former: MasterCopy, adopter: MasterCopy): void
+    orphansFor(request: MasterCopy, redeem: string | undefined): readonly unknown[]
+  }
   /** To the deadlock search: a call was queued, or a lock may conflict with queued calls. */
   watch(copy: MasterCopy): void
   /** To the master table: a grant pass reached its work limit. `freed`: the released ranges. */

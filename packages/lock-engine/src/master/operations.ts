@@ -319,6 +319,7 @@ export function orphan(master: MasterServices, copy: MasterCopy): void {
   copy.traits &= ~flag.notify
   if (copy.wanted === undefined) copy.resource.noteOrphan(copy)
   else withdraw(master, copy)
+  if (master.placeholders.settle(copy.resource)) pass(master, copy.resource, [undefined])
 }
 
 /**
@@ -336,7 +337,9 @@ export function adopt(
   const orphan = resource.orphans?.oldest(mode, selector)
 
   if (orphan === undefined) {
-    const others = lockModes.some((other) => resource.orphans?.oldest(other, selector))
+    const others =
+      lockModes.some((other) => resource.orphans?.oldest(other, selector)) ||
+      master.placeholders.orphansFor(copy, redeem).length > 0
     if (resource.orphans?.hasUnready())
       deny(master, copy, { why: 'no-orphan', words: orphanNotReady })
     else deny(master, copy, { why: others ? 'other-orphan' : 'no-orphan' })
@@ -359,6 +362,7 @@ export function grantInPlaceOf(
   const { resource, owner, priority, range } = former
   const copy: MasterCopy = { ...requested, owner, priority }
   noteAdopted(copy, isPlaceholder(former) ? undefined : former)
+  master.placeholders.passOn(former, copy)
   placeGranted(master, copy, mode, range)
   watchHolder(master, copy)
   const useValue = has(requested.wanted?.flags ?? 0, flag.useValue)

@@ -17,7 +17,7 @@ export const firstTakenSession = 2_000_000_000
 
 /** Whose orphan an adoption wants: that of `anybody`, of an owner, of none (undefined), or a hand-over. */
 type OrphanSelector = typeof anybody | string | undefined | Pick<HandOver, 'id'>
-const anybody: unique symbol = Symbol('anybody')
+export const anybody: unique symbol = Symbol('anybody')
 
 export function wantedBy(
   { owner, parent }: { readonly owner: string | undefined; readonly parent: number | undefined },

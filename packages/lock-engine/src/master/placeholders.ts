@@ -7,6 +7,8 @@
  *
  * A placeholder may conflict with a granted lock: that of the giver until its unlock, and that of the redeemer
  * until the reservation has ended. No program relies on a placeholder, so that gives no second holder.
+ *
+ * The reservation of a persistent lock has a placeholder only while that lock is missing: see `backings.ts`.
  */
 import { defined } from '@holdfast/primitives/internal'
 import { flag } from '../model/flags.ts'
@@ -17,35 +19,30 @@ import { overlaps } from '../model/range.ts'
 import { endedByClient } from '../model/reservation.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import { emptyValue, invalidated, written } from '../model/value-block.ts'
-import { bytesOf, type ReservedClaim, rangeOf } from '../protocol/reserved-claim.ts'
+import { inheritsMax } from '../protocol/lock-messages.ts'
+import { bytesOf, rangeOf } from '../protocol/reserved-claim.ts'
+import { type Backing, Backings, type Reserved } from './backings.ts'
 import { haveSameOwner } from './claims.ts'
 import { deny, lacksToken, nextToken, pass } from './granting.ts'
 import type { MasterServices } from './master-services.ts'
 import { newCopy } from './new-copy.ts'
 import { grantInPlaceOf } from './operations.ts'
+import { anybody, wantedBy } from './orphans.ts'
 import type { MasterCopy, Resource } from './resource.ts'
-import { isPlaceholder, noteSurvival } from './survival.ts'
-
-export interface Reserved {
-  readonly id: string
-  readonly key: ResourceKey
-  readonly claim: ReservedClaim
-  /** The placeholder's lock number at this node. */
-  readonly lock: number
-  /** Stale once the tree has moved away. */
-  copy?: MasterCopy
-  redeemer?: MasterCopy
-}
+import type { Routes } from './routes.ts'
+import { isOrphan, isPlaceholder, noteSurvival } from './survival.ts'
 
 export class Placeholders {
   readonly byId: Map<string, Reserved> = new Map()
   /** The reservations that this node wants the cluster to end. They can no longer be redeemed here. */
   readonly unwanted: Set<string> = new Set()
+  readonly backings: Backings
   readonly #byKey = new Map<ResourceKey, Set<Reserved>>()
   readonly #master: MasterServices
 
-  constructor(master: MasterServices) {
+  constructor(master: MasterServices, routes: Routes<MasterCopy>) {
     this.#master = master
+    this.backings = new Backings(routes)
   }
 
   has(key: ResourceKey): boolean {
@@ -53,7 +50,8 @@ export class Placeholders {
   }
 
   add(reserved: Reserved): void {
-    const { id, key } = reserved
+    const { id, key, claim } = reserved
+    if (claim.backs !== undefined) reserved.backing = this.backings.add(claim.backs, reserved)
     this.byId.set(id, reserved)
     this.#byKey.set(key, (this.#byKey.get(key) ?? new Set()).add(reserved))
   }
@@ -65,6 +63,7 @@ export class Placeholders {
     this.unwanted.delete(id)
     this.#byKey.get(key)?.delete(reserved)
     if (this.#byKey.get(key)?.size === 0) this.#byKey.delete(key)
+    if (reserved.backing !== undefined) this.backings.remove(reserved.backing, reserved)
     const copy = placeholderOf(reserved)
     if (copy === undefined) return undefined
     const { resource } = copy
@@ -78,17 +77,63 @@ export class Placeholders {
   /** Creates the placeholders that an open resource lacks. */
   place(resource: Resource): void {
     if (!this.has(resource.key)) return
-    // An earlier master has died with the value block.
-    if (resource.isEmpty && resource.value === emptyValue) resource.value = invalidated(emptyValue)
     for (const reserved of this.#byKey.get(resource.key) ?? []) {
-      if (reserved.copy?.resource !== resource) reserved.copy = this.#create(resource, reserved)
+      if (reserved.backing === undefined && reserved.copy?.resource !== resource)
+        reserved.copy = this.#create(resource, reserved)
     }
+    if (this.settle(resource)) this.#master.passAgain(resource, [undefined])
+  }
+
+  /** Gives each backing whose lock is missing one placeholder. Returns true if it has removed one. */
+  settle(resource: Resource): boolean {
+    const backings = this.backings.on(resource)
+    if (backings === undefined) return false
+    this.backings.findLocks(resource, this.#master.view)
+    let hasRemoved = false
+    for (const { lock, reservations } of backings) {
+      const all = [...reservations]
+      const placed = all.find(({ copy }) => copy?.resource === resource)
+      const wanted = all.find(({ id }) => !this.unwanted.has(id))
+      if (lock === undefined && placed === undefined && wanted !== undefined)
+        wanted.copy = this.#create(resource, wanted)
+      if (lock === undefined || placed?.copy === undefined) continue
+      resource.end(placed.copy)
+      placed.copy = undefined
+      hasRemoved = true
+    }
+    return hasRemoved
+  }
+
+  /** Any unlock ends the backing, also that of an operator or of a session that is gone by now. */
+  onUnlock(copy: MasterCopy): void {
+    for (const backing of this.#backingsOf(copy)) this.#abandon(backing.reservations)
+  }
+
+  /** The adopter gets the backings of an orphan. Its node ends them once it has made its own. */
+  passOn(former: MasterCopy, adopter: MasterCopy): void {
+    const backings = this.#backingsOf(former)
+    for (const backing of backings) backing.lock = adopter
+    if (backings.length > 0)
+      noteSurvival(adopter, { inherits: backings.slice(0, inheritsMax).map(({ name }) => name) })
+  }
+
+  #backingsOf(copy: MasterCopy): readonly Backing[] {
+    return [...(this.backings.on(copy.resource) ?? [])].filter(
+      ({ lock, reservations }) =>
+        lock === copy || [...reservations].some((one) => one.copy === copy),
+    )
+  }
+
+  #abandon(reservations: Iterable<Reserved>): void {
+    for (const { id } of reservations) this.unwanted.add(id)
   }
 
   #create(resource: Resource, { lock, claim }: Reserved): MasterCopy {
     const { view, now } = this.#master
-    const { owner, label, priority } = claim
-    const flags = owner === undefined ? flag.alone : 0
+    // An earlier master has died with the value block.
+    if (resource.isEmpty && resource.value === emptyValue) resource.value = invalidated(emptyValue)
+    const { owner, label, priority, backs } = claim
+    const flags = (owner === undefined ? flag.alone : 0) | (backs ? flag.persistent : 0)
     const names = { lock, ask: 1, session: reservedSession, sessionLock: lock }
     const fields = defined<Parameters<typeof newCopy>[2]>({
       ...names,
@@ -107,10 +152,23 @@ export class Placeholders {
   }
 
   /** The reservation that an adoption asks for, if it can be redeemed. */
-  find({ resource, wanted }: MasterCopy, redeem: string): Reserved | undefined {
+  find(request: MasterCopy, redeem: string | undefined): Reserved | undefined {
+    const { resource, wanted } = request
+    if (redeem === undefined)
+      return this.orphansFor(request, redeem).find(({ claim }) => claim.mode === wanted?.mode)
     const reserved = redeem.endsWith(endedByClient) ? this.byId.get(redeem.slice(0, -1)) : undefined
     const fits = reserved?.key === resource.key && reserved.claim.mode === wanted?.mode
-    return fits && !this.unwanted.has(reserved.id) ? reserved : undefined
+    return fits && !reserved.backing && !this.unwanted.has(reserved.id) ? reserved : undefined
+  }
+
+  /** The placeholders of persistent locks that an adoption could take, in any mode. */
+  orphansFor(request: MasterCopy, redeem: string | undefined): readonly Reserved[] {
+    const { resource } = request
+    const selector = wantedBy(request, redeem)
+    return [...(this.backings.on(resource) ?? [])]
+      .flatMap(({ reservations }) => [...reservations])
+      .filter(({ id, copy }) => copy?.resource === resource && !this.unwanted.has(id))
+      .filter(({ claim }) => selector === anybody || selector === claim.owner)
   }
 
   /** Grants the reserved lock ahead of all who wait. The placeholder stays until the reservation has ended. */
@@ -142,8 +200,19 @@ export class Placeholders {
   /** Asks to end the chosen ones of `mastered`, and returns how many are new. */
   purge(isChosen: (reserved: Reserved) => boolean): number {
     const chosen = this.mastered().filter((one) => isChosen(one) && !this.unwanted.has(one.id))
-    for (const { id } of chosen) this.unwanted.add(id)
+    for (const one of chosen) this.#abandon(one.backing?.reservations ?? [one])
     return chosen.length
+  }
+
+  /** Asks to end the chosen backings of orphans before their holders' unlocks come, so that a purge awaits that. */
+  purgeBackings(isChosen: (reserved: Reserved) => boolean): void {
+    for (const reserved of this.byId.values()) {
+      const lock = reserved.backing?.lock
+      const resource = lock?.resource.tree.state === 'open' ? lock.resource : undefined
+      if (resource === undefined || !isChosen(reserved)) continue
+      if (!lock?.placed) this.place(resource)
+      if (reserved.backing?.lock && isOrphan(reserved.backing.lock)) this.unwanted.add(reserved.id)
+    }
   }
 }
 

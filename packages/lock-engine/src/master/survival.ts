@@ -16,6 +16,8 @@ interface Survival {
   /** The former lock that this lock has adopted: see `adoptions.ts`. */
   readonly adopted: Adopted | undefined
   readonly handOver: HandOver | undefined
+  /** The backings that came with an adoption: see `backings.ts`. */
+  readonly inherits?: readonly string[]
 }
 
 export interface Survivor {
@@ -48,7 +50,10 @@ export function isStranded({ survival }: Survivor): boolean {
 
 export function noteSurvival(copy: Survivor, changes: Partial<Survival>): void {
   const next = { ...(copy.survival ?? ordinary), ...changes }
-  if ((next.adopted ?? next.handOver) !== undefined || (next.orphan && next.stranded))
+  if (
+    (next.adopted ?? next.handOver ?? next.inherits) !== undefined ||
+    (next.orphan && next.stranded)
+  )
     copy.survival = next
   else if (next.orphan) copy.survival = plainOrphan
   else copy.survival = next.stranded ? plainStranded : undefined

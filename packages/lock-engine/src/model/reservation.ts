@@ -1,7 +1,7 @@
 /**
  * A reservation is a claim on a resource that belongs to no session and no node. Every member has a copy, so
  * whichever node masters the resource enforces it. Hand-over tickets and the markers of `runOnce` are
- * reservations.
+ * reservations, and one backs each persistent lock.
  */
 import { nameOf, type ResourceKey } from './resource-key.ts'
 
@@ -15,3 +15,17 @@ export const reservationPrefix = 'r.'
 
 /** A client appends this to the id in `redeem`, to say that it will end the reservation itself. */
 export const endedByClient = '!'
+
+/** What a node needs to back a lock of one of its sessions. Only a granted lock has the optional fields. */
+export interface LockBacking {
+  /** The name by which its reservations refer to the lock. */
+  readonly name: string
+  /** True if the lock is persistent, or above a persistent one. */
+  readonly stays?: boolean
+  /** The session's number of the lock above it. */
+  readonly parent?: number | undefined
+  /** The text of a reservation for the granted mode and range. */
+  readonly claim?: string
+  /** The names of the locks whose orphan it has adopted. */
+  readonly inherits?: readonly string[] | undefined
+}

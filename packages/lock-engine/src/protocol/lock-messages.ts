@@ -15,6 +15,7 @@ import {
   hasShape,
   isBytes,
   isFlag,
+  isListOf,
   isOneOf,
   isOpenUnion,
   isText,
@@ -123,6 +124,8 @@ export type MasterMessage =
       readonly alternate?: boolean
       /** The former lock that this lock has adopted, and what it keeps of it. */
       readonly adopted?: Adopted
+      /** The backings of the orphan that this lock has adopted. Its node has to end them. */
+      readonly inherits?: readonly string[]
       /** The epoch in which the sender took over as master. */
       readonly takenOver: Epoch
     }
@@ -224,6 +227,10 @@ const request: Shape<RequestFields> = [
 ]
 const answer = { lock: number, ask: number }
 
+export const isLockName: Check<string> = isText(128)
+/** An orphan has one backing, and one more for each adoption that a failure has interrupted. */
+export const inheritsMax = 16
+
 const isAdopted = hasShape<Adopted>({}, { from: isLockId, owner: isOwner, priority: isPriority })
 
 export const isHeld: Check<Held> = hasShape<Held>(
@@ -263,6 +270,7 @@ const isMessage = isOpenUnion<LockMessage>({
       demoted: isFlag,
       alternate: isFlag,
       adopted: isAdopted,
+      inherits: isListOf(isLockName, inheritsMax),
     },
   ],
   queued: [

@@ -119,7 +119,13 @@ export type QueryMessage =
       /** True when the sender has taken resources over, and waits for transfers. */
       readonly partial?: boolean
     }
-  | { readonly kind: 'purge-ask'; readonly ask: number; readonly space?: string }
+  | {
+      readonly kind: 'purge-ask'
+      readonly ask: number
+      readonly space?: string
+      /** All members get this request. */
+      readonly everywhere?: boolean
+    }
   | { readonly kind: 'purge-told'; readonly ask: number; readonly count: number }
 
 const number = isUint()
@@ -205,7 +211,7 @@ const isMessage = isOpenUnion<QueryMessage>({
     { ask: number, locks: isListOf(isLockInfo, pageLocksMax) },
     { scan: number, gone: isFlag, partial: isFlag },
   ],
-  'purge-ask': [{ ask: number }, { space: isText(nameBytesMax) }],
+  'purge-ask': [{ ask: number }, { space: isText(nameBytesMax), everywhere: isFlag }],
   'purge-told': [{ ask: number, count: number }, {}],
 })
 

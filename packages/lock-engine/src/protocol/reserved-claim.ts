@@ -1,13 +1,18 @@
 /** What a reservation claims. Nodes and stores pass it around as JSON, so a new field must be optional. */
-import { hasShape, isText } from '@holdfast/primitives/internal'
-import { nameBytesMax, valueBytesMax } from '../model/limits.ts'
+import type { NodeId } from '@holdfast/primitives'
+import { hasShape, isListOf, isText } from '@holdfast/primitives/internal'
+import { levelsMax, nameBytesMax, valueBytesMax } from '../model/limits.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { LockRange } from '../model/messages.ts'
-import { isLabel, isMode, isOwner, isPriority } from './lock-messages.ts'
+import type { Route } from '../model/route.ts'
+import type { EngineView } from '../model/view.ts'
+import { isLabel, isLockName, isMode, isOwner, isPriority } from './lock-messages.ts'
 
 export interface ReservedClaim {
   readonly space: string
   readonly name: string
+  /** The names above it. Only the backing of a persistent lock has them. */
+  readonly path?: readonly string[]
   readonly mode: LockMode
   /** As in `0-9`. */
   readonly range?: string
@@ -16,16 +21,20 @@ export interface ReservedClaim {
   readonly priority?: number
   /** The value block, one character per byte, if the claim keeps all writers out. */
   readonly value?: string
+  /** The persistent lock that this reservation backs: see `lockName`. */
+  readonly backs?: string
 }
 
 const isClaim = hasShape<ReservedClaim>(
   { space: isText(nameBytesMax), name: isText(nameBytesMax), mode: isMode },
   {
     range: (text) => typeof text === 'string' && /^\d{1,20}-\d{1,20}$/.test(text),
+    path: isListOf(isText(nameBytesMax), levelsMax),
     owner: isOwner,
     label: isLabel,
     priority: isPriority,
     value: isText(valueBytesMax),
+    backs: isLockName,
   },
 )
 
@@ -43,6 +52,21 @@ export function rangeOf({ range }: ReservedClaim): LockRange | undefined {
   if (range === undefined) return undefined
   const [start = 0n, end = 0n] = range.split('-').map(BigInt)
   return { start, end }
+}
+
+export function textOfRange(range: LockRange | undefined): string | undefined {
+  return range && `${range.start}-${range.end}`
+}
+
+/** Names a lock for all time. A session that cannot fail over ends with the process of its node. */
+export function lockName(
+  { founded = 0, members }: EngineView,
+  { holder, session, route }: { holder: NodeId; session: number; route: Route | undefined },
+  lock: number,
+): string {
+  if (route !== undefined) return `${route.id}#${lock}`
+  const joined = members.find(({ id }) => id === holder)?.joined
+  return `${founded}.${joined}.${holder}.${session}#${lock}`
 }
 
 export function bytesOf({ value }: ReservedClaim): Uint8Array | undefined {

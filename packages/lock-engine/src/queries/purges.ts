@@ -7,6 +7,7 @@ import type { NodeId } from '@holdfast/primitives'
 import type { HeldLock } from '../holder/lock.ts'
 import type { SessionCalls } from '../holder/session-calls.ts'
 import { isGrantedOrPending } from '../holder/subtree.ts'
+import type { Reserved } from '../master/backings.ts'
 import type { Placeholders } from '../master/placeholders.ts'
 import { nameBytesMax } from '../model/limits.ts'
 import { type EngineCall, refusalOf } from '../model/messages.ts'
@@ -76,17 +77,19 @@ export class Purges {
       const ask = this.#lastRequestId
       this.#pending.set(ask, { session, call, waitsFor: new Set(asked), count: 0 })
       for (const to of asked) {
-        this.#engine.send(to, { kind: 'purge-ask', ask, ...(space === undefined ? {} : { space }) })
+        const scope = { ...(space !== undefined && { space }), everywhere: node === undefined }
+        this.#engine.send(to, { kind: 'purge-ask', ask, ...scope })
       }
     }
   }
 
-  onAsk(from: NodeId, { ask, space }: PurgeRequest): void {
+  onAsk(from: NodeId, { ask, space, everywhere }: PurgeRequest): void {
+    const isChosen = ({ key, claim }: Reserved): boolean =>
+      (space ?? claim.space) === claim.space && !isMarker(key, claim.range)
+    if (everywhere === true) this.#placeholders.purgeBackings(isChosen)
     const { left, count } = this.#calls.purge(space)
     for (const lock of left) this.#releasing.add(lock)
-    const reserved = this.#placeholders.purge(
-      ({ key, claim }) => (space ?? claim.space) === claim.space && !isMarker(key, claim.range),
-    )
+    const reserved = this.#placeholders.purge(isChosen)
     this.#answers.push({ to: from, reply: { kind: 'purge-told', ask, count: count + reserved } })
     this.answerIfGone()
   }

@@ -12,6 +12,14 @@ const bugs: readonly Bug[] = [
     note: 'a reserved lock is granted to another program',
   },
   {
+    name: 'persistent-lock-not-backed',
+    file: 'apps/node/src/machine/reservations/persistent-locks.ts',
+    find: 'view !== undefined && isUpgraded(view)',
+    replace: 'false',
+    schedule: 'tickets-in-failures',
+    note: 'an orphan dies with its node, and a rival gets the lock',
+  },
+  {
     name: 'rebuild-ignores-reservations',
     file: 'packages/lock-engine/src/takeover/rebuild.ts',
     find: 'table.placeholders.place(resource)',

@@ -29,6 +29,7 @@ import { convertThenRelease, pruner } from './overlapping-jobs.ts'
 import { type Clock, Process } from './process.ts'
 import { connectTo, type Fate, Program, type ProgramSetup } from './program.ts'
 import { ProgramChecker } from './program-checker.ts'
+import { createPersistentJob } from './persistent-jobs.ts'
 import { cached, orphanAdopter, rareJobs } from './rare-jobs.ts'
 import { loadConnectionThread } from './replace-system.ts'
 import { withOwnNode } from './replicas.ts'
@@ -205,11 +206,12 @@ function drawJobs({ simulation, options }: World, random: Random): readonly Job[
   const menu = random.chance(1, 3)
     ? [...usual.slice(0, 2), convertThenRelease, convertThenRelease, pruner]
     : usual
+  const persistent = createPersistentJob()
   if (options.reservations && options.schedule?.endsWith('-alone')) {
     const backlog = createBacklogJob()
-    return reservationJobs.flatMap((job) => [job, backlog, backlog])
+    return reservationJobs.flatMap((job) => [job, backlog, backlog]).concat(persistent)
   }
-  if (options.reservations) return [...reservationJobs, ...reservationJobs, ...ticketJobs]
+  if (options.reservations) return [...reservationJobs, ...reservationJobs, ...ticketJobs, persistent, persistent]
   if (options.hasAccessFile) return jobs.flatMap((job) => [job, teamMember, teamMember])
   if (options.schedule === 'cached-locks') return [cached]
   if (options.schedule === 'late-callbacks') return [lateCallbacks]

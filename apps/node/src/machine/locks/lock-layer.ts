@@ -52,6 +52,7 @@ import type { Outbox } from '../peers/outbox.ts'
 import { CONGESTION_THRESHOLD, PeerLinks } from '../peers/peer-links.ts'
 import type { VoterLog } from '../reservations/log/voter-log.ts'
 import { isReservationMessage } from '../reservations/messages.ts'
+import type { PersistentLocks } from '../reservations/persistent-locks.ts'
 import { Reservations } from '../reservations/reservations.ts'
 import { isRouteMessage } from '../routes/route-messages.ts'
 import type { Routes } from '../routes/routes.ts'
@@ -84,6 +85,7 @@ export interface LockLayerContext {
   readonly routes: Routes
   readonly log: VoterLog
   isActing(): boolean
+  persistentLocks(): PersistentLocks
   /** Passes the next queued call to the engine. Returns false if there is none. */
   giveCall(now: Instant): boolean
   /** Handles an admin request or response from a peer. Returns false for a lock engine message. */
@@ -202,6 +204,7 @@ export class LockLayer {
       this.#takesMessages ? routes.limit.deadline() : undefined,
       this.#engineDeadline(),
       this.#takesMessages ? this.#reservationsDeadline(now) : undefined,
+      this.takesCalls ? this.#node.persistentLocks().deadline(now) : undefined,
       this.#recoveryDeadline(),
       this.links.deadline(),
     )
@@ -246,6 +249,7 @@ export class LockLayer {
     if (!this.reservations.isSynced) this.#installViews(now)
     this.#workBatch(now)
     if (!this.#takesMessages) return
+    if (this.takesCalls) this.#node.persistentLocks().work(now)
     this.reservations.work(now)
     this.routeOutputs(now)
   }

@@ -5,6 +5,7 @@ import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { refusalOf } from '@holdfast/session/internal'
 import type { Outcome } from './messages.ts'
+import { BACKING_PREFIX } from './persistent-locks.ts'
 import { FULL } from './quota.ts'
 import type { Reservations } from './reservations.ts'
 
@@ -30,6 +31,7 @@ export function takeReservationCall(
   }
   const { id, space } = call
   if (!isReady || reservations.pending >= PENDING_MAX) answer('retry', now)
+  else if (id.startsWith(BACKING_PREFIX)) answer('gone', now)
   // The user's rights were checked for `space`.
   else if ((engine.reserved.spaceOf(id) ?? space) !== space) answer('gone', now)
   else if (call.kind === 'unreserve') reservations.end(id, call.nonce, answer, now)

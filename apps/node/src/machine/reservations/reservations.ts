@@ -151,6 +151,12 @@ export class Reservations {
     return this.#replica.entries.size
   }
 
+  /** Whether `put` would find room now. */
+  hasRoomFor(item: AttachedItem): boolean {
+    const capacity = this.#store?.capacity?.() ?? Number.POSITIVE_INFINITY
+    return this.#replica.quota.admits(item, capacity)
+  }
+
   /** The number of this member's requests without an answer. */
   get pending(): number {
     return this.#round?.asked.size ?? 0

@@ -1,5 +1,6 @@
 /** The interface through which the session manager uses the rest of the node. */
 import type { LockEngine } from '@holdfast/lock-engine'
+import type { EngineCall } from '@holdfast/lock-engine/internal'
 import type { Membership } from '@holdfast/membership'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
@@ -51,6 +52,8 @@ export interface SessionManagerContext {
 
   /** True if the node may save locks for its next incarnation. */
   readonly saves: boolean
+  /** Gives a call to the lock engine. */
+  execute(session: SessionNumber, call: EngineCall, now: Instant): void
   reserve(
     session: SessionNumber,
     call: Extract<SessionCall, { readonly kind: 'reserve' | 'unreserve' }>,

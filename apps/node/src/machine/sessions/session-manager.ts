@@ -327,7 +327,7 @@ export class SessionManager {
     } else if (call.kind === 'give-up') this.revocations.onGivenUp(session, call, now)
     else if (!('call' in call)) engine.handle(call, now)
     else if (this.#sessions.has(session) || countsAfterEnd(call))
-      engine.handle({ kind: 'call', session, call }, now)
+      this.#context.execute(session, call, now)
     return true
   }
 
@@ -355,7 +355,7 @@ export class SessionManager {
   }
 
   #lockCall(session: SessionNumber, call: EngineCall, now: Instant): void {
-    const { self, engine, outbox } = this.#context
+    const { self, outbox } = this.#context
     const isTooLate = this.#context.hasSaved() && call.kind !== 'query'
     const isUnwelcome =
       isNewWork(call) && this.#leavesIn(now) !== undefined && !this.notices.isServed(session, now)
@@ -371,7 +371,7 @@ export class SessionManager {
       this.isBacklogEmpty(now) &&
       !this.#gate.isClosed(session)
     ) {
-      engine.handle({ kind: 'call', session, call }, now)
+      this.#context.execute(session, call, now)
     } else this.#addToBacklog({ session, call }, now)
   }
 

@@ -167,7 +167,8 @@ export class GracefulShutdown {
   /** In a single-node cluster the node remains the master of its orphans, even after saving them. */
   get #isQuiet(): boolean {
     const { sessionManager, locks, saving } = this.#node
-    if (!sessionManager.isQuiet) return false
+    // The reservation of an unlocked persistent lock would return as an orphan.
+    if (!sessionManager.isQuiet || locks.engine.reserved.unwanted.size > 0) return false
     if (this.#endsOrphans) return locks.engine.hasOnlyOrphans === true
     return saving.phase === 'over' || (this.#doMastersKnowOrphans && locks.engine.quiet)
   }

@@ -1,0 +1,303 @@
+/**
+ * Backs the persistent locks of this node's sessions with reservations. `persistent-locks.md` has the rules.
+ *
+ * Invariant (B1): a session learns of a change of such a lock only when its reservations say the same.
+ */
+import type { EngineOutput, LockEngine } from '@holdfast/lock-engine'
+import type { EngineCall, LockBacking, LockCall } from '@holdfast/lock-engine/internal'
+import type { View } from '@holdfast/membership'
+import { type AttachedItem, isUpgraded } from '@holdfast/membership/internal'
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import { refusalOf } from '@holdfast/session/internal'
+import type { OpenSession } from '../sessions/sessions.ts'
+import type { Outcome } from './messages.ts'
+import { FULL } from './quota.ts'
+import type { Reservations } from './reservations.ts'
+
+/** No client may name a reservation with this prefix. */
+export const BACKING_PREFIX = 'p.'
+/** libdlm appends this to the name of its program. As in Linux, its orphans end with their node. */
+const LIBDLM = ' (libdlm)'
+const FOREVER: Millis = 1_000 * 365 * 24 * 3_600_000
+const RETRY_MS: Millis = 50
+/** Beyond this many unanswered requests of one node, further locks wait. */
+const PENDING_MAX = 512
+/** These calls may name a lock that the session has left as an orphan, whose reservations must stay. */
+const CHANGE_NOTHING: readonly string[] = ['refused', 'nothing-to-cancel', 'not-found']
+
+type EngineEvent = Extract<EngineOutput, { readonly kind: 'event' }>['event']
+type LockEvent = Extract<EngineEvent, { readonly lock: number }>
+
+interface Context {
+  readonly self: NodeName
+  readonly engine: LockEngine
+  readonly reservations: Reservations
+  view(): View | undefined
+  session(session: number): OpenSession | undefined
+  /** True while the session fails over, and repeats its calls. */
+  isMoving(session: number): boolean
+  notify(session: number, event: EngineEvent, now: Instant): void
+}
+
+/** A call that may change a backing, with what its lock was before it. */
+interface Watched {
+  readonly call: LockCall
+  readonly claim?: string | undefined
+  readonly parent?: number | undefined
+}
+
+/** Brings the reservations of one lock up to date. */
+interface Job {
+  readonly open: OpenSession
+  readonly lock: number
+  /** What the session has yet to learn, in order. */
+  events: LockEvent[]
+  /** True if an existing reservation may be uncommitted, as after a failover, or may be ending. */
+  needsCommit: boolean
+  /** The reservation that stays. */
+  kept?: Pick<AttachedItem, 'id' | 'text'> | undefined
+  /** The call that has made the lock. It can be undone. */
+  first?: LockCall | undefined
+  /** There was no room for a new lock. */
+  isFull?: boolean
+  /** Set when the session has left the lock as an orphan. */
+  orphan?: Pick<Watched, 'claim'>
+  /** The locks above a persistent one stay with it, so they are backed first. */
+  parent?: number | undefined
+  /** Whether the lock was to stay when the parent's job last ran. */
+  stayed?: boolean
+  /** The jobs that wait for this one. */
+  readonly below: Set<Job>
+  /** What the job waits for. A number is the call of its own unlock. */
+  awaits?: 'commit' | 'parent' | number | undefined
+}
+
+interface SessionState {
+  /** By call. */
+  readonly watched: Map<number, Watched>
+  /** By lock. */
+  readonly jobs: Map<number, Job>
+}
+
+export class PersistentLocks {
+  readonly #node: Context
+  readonly #sessions = new WeakMap<OpenSession, SessionState>()
+  readonly #due = new Set<Job>()
+  readonly #later = new Set<Job>()
+  #retryAt: Instant | undefined
+  #ids = 0
+
+  constructor(node: Context) {
+    this.#node = node
+  }
+
+  /** Gives a call to the engine, unless its result could not be backed (B2). */
+  call(session: number, call: EngineCall, now: Instant): void {
+    const refusal = 'lock' in call ? this.#admit(session, call) : undefined
+    if (refusal === undefined) this.#node.engine.handle({ kind: 'call', session, call }, now)
+    else this.onEvent(session, refusal, now)
+  }
+
+  #admit(session: number, call: LockCall): EngineEvent | undefined {
+    const { engine, reservations } = this.#node
+    const open = this.#node.session(session)
+    if (open === undefined || call.kind === 'cancel') return undefined
+    const wasBacked = call.kind !== 'request' && this.#isOfInterest(open, call.lock)
+    const persists = call.kind === 'unlock' ? makesOrphan(call) : (call.persistent ?? wasBacked)
+    if (!wasBacked && !(persists && this.#backs(open))) return undefined
+    const { claim, parent } = engine.reserved.backingOf(session, call.lock) ?? {}
+    const needsRoom = persists && claim !== undefined && (call.kind === 'convert' || !wasBacked)
+    // The previous node may have executed a repeated call.
+    if (needsRoom && !this.#node.isMoving(session) && !reservations.hasRoomFor(this.#itemOf(claim)))
+      return refusalOf(call, FULL, 'quota')
+    this.#stateOf(open).watched.set(call.call, { call, claim, parent })
+    return undefined
+  }
+
+  #isOfInterest(open: OpenSession, lock: number): boolean {
+    const { reserved } = this.#node.engine
+    if (reserved.isBacked(open.session, lock)) return true
+    return reserved.isPersistent(open.session, lock) && this.#backs(open)
+  }
+
+  #backs({ program }: OpenSession): boolean {
+    const view = this.#node.view()
+    return view !== undefined && isUpgraded(view) && !program.name.endsWith(LIBDLM)
+  }
+
+  #stateOf(open: OpenSession): SessionState {
+    const state = this.#sessions.get(open) ?? { watched: new Map(), jobs: new Map() }
+    this.#sessions.set(open, state)
+    return state
+  }
+
+  /** Passes an event of the engine on, or holds it back (B1). */
+  onEvent(session: number, event: EngineEvent, now: Instant): void {
+    const open = this.#node.session(session)
+    const job = open !== undefined && 'lock' in event ? this.#jobFor(open, event) : undefined
+    if (job === undefined || !('lock' in event)) {
+      this.#node.notify(session, event, now)
+      return
+    }
+    if (event.kind === 'completion' && event.call === job.awaits) job.awaits = undefined
+    else job.events.push(event)
+    // The answer to `leave-space` follows, and must not overtake this.
+    if (event.kind === 'lost') this.#flush(job, now)
+    this.#due.add(job)
+  }
+
+  #jobFor(open: OpenSession, event: LockEvent): Job | undefined {
+    const { lock } = event
+    const state = this.#sessions.get(open)
+    const known = state?.jobs.get(lock)
+    if (event.kind !== 'completion' && event.kind !== 'lost') return known
+    const watched = event.kind === 'completion' ? state?.watched.get(event.call) : undefined
+    if (watched !== undefined) state?.watched.delete(watched.call.call)
+    const outcome = event.kind === 'completion' ? event.outcome : 'lost'
+    if (CHANGE_NOTHING.includes(outcome)) return known
+    if (!known && !watched && !this.#isOfInterest(open, lock)) return undefined
+    const job = this.#jobOf(open, lock)
+    if (outcome === 'granted') job.needsCommit = true
+    if (watched !== undefined) noteCall(job, watched)
+    return job
+  }
+
+  #jobOf(open: OpenSession, lock: number): Job {
+    const { jobs } = this.#stateOf(open)
+    const job = jobs.get(lock) ?? { open, lock, events: [], below: new Set(), needsCommit: false }
+    jobs.set(lock, job)
+    return job
+  }
+
+  deadline(now: Instant): Instant | undefined {
+    return this.#due.size > 0 && this.#node.reservations.pending < PENDING_MAX ? now : this.#retryAt
+  }
+
+  /** Call this after each batch of inputs, while the engine takes calls. */
+  work(now: Instant): void {
+    if (this.#retryAt !== undefined && this.#retryAt <= now) {
+      for (const job of this.#later) this.#due.add(job)
+      this.#later.clear()
+      this.#retryAt = undefined
+    }
+    for (const job of this.#due) {
+      if (this.#node.reservations.pending >= PENDING_MAX) return
+      this.#due.delete(job)
+      if (job.awaits === undefined && !this.#later.has(job)) this.#step(job, now)
+    }
+  }
+
+  #step(job: Job, now: Instant): void {
+    const { open, lock, orphan } = job
+    const backing = this.#node.engine.reserved.backingOf(open.session, lock)
+    // B4: after a failover the reservations are another node's business.
+    if (backing === undefined || this.#node.session(open.session) !== open) return
+    const stays = backing.stays === true && this.#backs(open)
+    const parent = backing.parent ?? job.parent
+    if (parent !== undefined && job.stayed !== stays) {
+      const above = this.#jobOf(open, parent)
+      Object.assign(job, { parent, stayed: stays, awaits: 'parent' })
+      above.below.add(job)
+      this.#due.add(above)
+    } else if (orphan === undefined)
+      this.#reconcile(job, backing, stays ? backing.claim : undefined, now)
+    // An adoption that was given back leaves the orphan as it was.
+    else if (orphan.claim === undefined) this.#finish(job, now)
+    else this.#reconcile(job, backing, orphan.claim, now)
+  }
+
+  /** Commits the lock's claim, and then ends its other reservations (B3). */
+  #reconcile(job: Job, backing: LockBacking, claim: string | undefined, now: Instant): void {
+    const { engine, reservations } = this.#node
+    const own = engine.reserved.backing(backing.name)
+    if (job.kept?.text !== claim)
+      job.kept = job.needsCommit ? undefined : own.find(({ text }) => text === claim)
+    const inherited = (backing.inherits ?? []).flatMap((name) => engine.reserved.backing(name))
+    const stale = [...inherited, ...own].find(({ id }) => id !== job.kept?.id)
+    if (claim !== undefined && job.kept === undefined) this.#put(job, this.#itemOf(claim), now)
+    else if (stale === undefined) this.#finish(job, now)
+    else {
+      job.needsCommit = true
+      reservations.end(stale.id, 'backing', this.#await(job), now)
+    }
+  }
+
+  #put(job: Job, item: AttachedItem, now: Instant): void {
+    if (job.isFull && job.first !== undefined) this.#undo(job, job.first, now)
+    else this.#node.reservations.put(item, this.#await(job, item), now)
+  }
+
+  /** Makes the job wait for the primary. Returns what continues it. */
+  #await(job: Job, item?: AttachedItem): (outcome: Outcome, now: Instant) => void {
+    job.awaits = 'commit'
+    return (outcome, now) => {
+      job.awaits = undefined
+      if (outcome === 'done' && item !== undefined) job.kept = item
+      if (outcome === 'full') this.#onFull(job)
+      if (outcome === 'done' || outcome === 'gone' || job.isFull) this.#due.add(job)
+      else {
+        this.#later.add(job)
+        this.#retryAt ??= now + RETRY_MS
+      }
+    }
+  }
+
+  /** Only a new lock can be given back. Any other job waits for room. */
+  #onFull(job: Job): void {
+    job.isFull = job.first !== undefined
+    for (const child of job.below) {
+      this.#onFull(child)
+      if (child.isFull) this.#resume(job, child)
+    }
+  }
+
+  #resume({ below }: Job, child: Job): void {
+    below.delete(child)
+    child.awaits = undefined
+    this.#due.add(child)
+  }
+
+  #finish(job: Job, now: Instant): void {
+    this.#stateOf(job.open).jobs.delete(job.lock)
+    this.#flush(job, now)
+    for (const child of job.below) this.#resume(job, child)
+  }
+
+  /** Gives a new lock back, and turns its grant into a refusal (B2). */
+  #undo(job: Job, first: LockCall, now: Instant): void {
+    const { call, lock } = first
+    const orphan = first.kind === 'adopt' && first.redeem === undefined
+    const later = job.events.filter((one) => one.kind === 'completion' && one.call !== call)
+    job.events = [refusalOf(first, FULL, 'quota') as LockEvent, ...later]
+    Object.assign(job, { awaits: call, first: undefined, isFull: false })
+    if (orphan) job.orphan = {}
+    const unlock = { kind: 'unlock', call, lock, ...(orphan && { orphan }) } as const
+    this.#node.engine.handle({ kind: 'call', session: job.open.session, call: unlock }, now)
+  }
+
+  #flush(job: Job, now: Instant): void {
+    for (const event of job.events.splice(0)) this.#node.notify(job.open.session, event, now)
+  }
+
+  /** An id is never used again, because the primary ignores one that has ended. */
+  #itemOf(text: string): AttachedItem {
+    const view = this.#node.view()
+    const self = view?.members.find(({ node }) => node === this.#node.self)
+    this.#ids += 1
+    const id = BACKING_PREFIX + [view?.founded, self?.joined, self?.id, this.#ids].join('.')
+    // B5: an orphan too many blocks others, but a lost one lets them in.
+    return { id, text, forMs: FOREVER, mayReappear: true }
+  }
+}
+
+/** With `handOver` the orphan is a ticket of the old kind, which expires. */
+function makesOrphan(call: LockCall): boolean {
+  return call.kind === 'unlock' && call.orphan === true && call.handOver === undefined
+}
+
+/** Notes a call that has completed. */
+function noteCall(job: Job, { call, claim, parent }: Watched): void {
+  job.parent ??= parent
+  if (makesOrphan(call)) Object.assign(job, { orphan: { claim }, first: undefined, isFull: false })
+  else if (call.kind === 'request' || call.kind === 'adopt') job.first = call
+}

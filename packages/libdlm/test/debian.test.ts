@@ -152,7 +152,7 @@ describe('two lvmlockd', () => {
     expect([await a.lock('vg', 'un'), await b.insist('vg')]).toEqual([0, 0])
     await expect.poll(() => b.log).toMatch(/R VGLK res_lock rv 0 read vb 101 0 4711\n/)
     expect(await locksIn('lvm_daily', 'VGLK')).toMatchObject([
-      { granted: 'EX', node: 'n2', program: { name: 'lvmlockd', pid: b.pid } },
+      { granted: 'EX', node: 'n2', program: { name: 'lvmlockd (libdlm)', pid: b.pid } },
     ])
 
     expect(await b.ask('stop_vg')).toBe(0)

@@ -24,6 +24,14 @@ const atLeastMs = 600_000
 const held = new Map()
 const commands = {
   hold: async (name) => held.set(name, await space.acquire(name)).has(name),
+  persist: async (name) => Boolean(await space.acquire(name, { persistent: true })),
+  adopt: async (name) => held.set(name, await space.acquireOrphan(name)).has(name),
+  unlock: (name) =>
+    held
+      .get(name)
+      .unlock()
+      .then(() => true),
+  purge: () => space.purge(),
   holds: async (name) => !held.get(name).signal.aborted,
   pass: async (name) => (await redeem(space, await commands.give(name))).unlock().then(() => true),
   give: async (name) => handOver(await space.acquire(name), { withinMs: atLeastMs }),

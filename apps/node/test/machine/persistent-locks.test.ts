@@ -91,6 +91,20 @@ test.each([true, false])('an adopter with persistent: %s replaces an orphan', (p
   expect(listed(cluster)).toHaveLength(Number(persistent))
 })
 
+test.each([[['n1']], [['n1', 'n2', 'n3']]])('a lock survives the crash of all of %j', (names) => {
+  const cluster = new MachineCluster(names).ready()
+  const holder = program(cluster, 'n1')
+  holder.take({ persistent: true, mode: 'PW', useValue: true })
+  holder.ask(convert('PW', { useValue: true, value: Uint8Array.of(7) }))
+  for (const name of names) cluster.crash(name)
+  cluster.run(10)
+  for (const name of names) cluster.start(name, { record: cluster.records.get(name) })
+  cluster.run(30_000)
+  expect(listed(cluster)).toMatchObject([{ granted: 'PW', orphan: true }])
+  const adopted = program(cluster, 'n1').ask({ ...ADOPT, mode: 'PW' })
+  expect(adopted).toMatchObject({ outcome: 'granted', value: { valid: false } })
+})
+
 test('of two readers, the purge takes only the dead one', () => {
   const { cluster } = held({ mode: 'PR' })
   const reader = program(cluster, 'n3')

@@ -58,7 +58,10 @@ export interface AcquireOptions extends CommonOptions {
   readonly notify?: boolean
   /** In a deadlock the call with the lowest priority fails, 0 to 255. Default 128. */
   readonly priority?: number
-  /** Keeps the lock as an orphan when the session ends. Default false. */
+  /**
+   * Keeps the lock as an orphan when the session ends, even if all nodes crash. Each call on it then waits for
+   * the store or the voters' disks. Default false.
+   */
   readonly persistent?: boolean
   /** Hides this wait from the deadlock search. Default false. */
   readonly noDeadlockWait?: boolean

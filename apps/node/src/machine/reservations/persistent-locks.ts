@@ -1,7 +1,7 @@
 /**
  * Backs the persistent locks of this node's sessions with reservations. `persistent-locks.md` has the rules.
  *
- * Invariant (B1): a session learns of a change of such a lock only when its reservations say the same.
+ * Invariant (Y1): a session learns of a change of such a lock only when its reservations say the same.
  */
 import type { EngineOutput, LockEngine } from '@holdfast/lock-engine'
 import type { EngineCall, LockBacking, LockCall } from '@holdfast/lock-engine/internal'
@@ -91,7 +91,7 @@ export class PersistentLocks {
     this.#node = node
   }
 
-  /** Gives a call to the engine, unless its result could not be backed (B2). */
+  /** Gives a call to the engine, unless its result could not be backed (Y2). */
   call(session: number, call: EngineCall, now: Instant): void {
     const refusal = 'lock' in call ? this.#admit(session, call) : undefined
     if (refusal === undefined) this.#node.engine.handle({ kind: 'call', session, call }, now)
@@ -131,7 +131,7 @@ export class PersistentLocks {
     return state
   }
 
-  /** Passes an event of the engine on, or holds it back (B1). */
+  /** Passes an event of the engine on, or holds it back (Y1). */
   onEvent(session: number, event: EngineEvent, now: Instant): void {
     const open = this.#node.session(session)
     const job = open !== undefined && 'lock' in event ? this.#jobFor(open, event) : undefined
@@ -190,7 +190,7 @@ export class PersistentLocks {
   #step(job: Job, now: Instant): void {
     const { open, lock, orphan } = job
     const backing = this.#node.engine.reserved.backingOf(open.session, lock)
-    // B4: after a failover the reservations are another node's business.
+    // Y4: after a failover the reservations are another node's business.
     if (backing === undefined || this.#node.session(open.session) !== open) return
     const stays = backing.stays === true && this.#backs(open)
     const parent = backing.parent ?? job.parent
@@ -206,7 +206,7 @@ export class PersistentLocks {
     else this.#reconcile(job, backing, orphan.claim, now)
   }
 
-  /** Commits the lock's claim, and then ends its other reservations (B3). */
+  /** Commits the lock's claim, and then ends its other reservations (Y3). */
   #reconcile(job: Job, backing: LockBacking, claim: string | undefined, now: Instant): void {
     const { engine, reservations } = this.#node
     const own = engine.reserved.backing(backing.name)
@@ -263,7 +263,7 @@ export class PersistentLocks {
     for (const child of job.below) this.#resume(job, child)
   }
 
-  /** Gives a new lock back, and turns its grant into a refusal (B2). */
+  /** Gives a new lock back, and turns its grant into a refusal (Y2). */
   #undo(job: Job, first: LockCall, now: Instant): void {
     const { call, lock } = first
     const orphan = first.kind === 'adopt' && first.redeem === undefined
@@ -285,7 +285,7 @@ export class PersistentLocks {
     const self = view?.members.find(({ node }) => node === this.#node.self)
     this.#ids += 1
     const id = BACKING_PREFIX + [view?.founded, self?.joined, self?.id, this.#ids].join('.')
-    // B5: an orphan too many blocks others, but a lost one lets them in.
+    // Y5: an orphan too many blocks others, but a lost one lets them in.
     return { id, text, forMs: FOREVER, mayReappear: true }
   }
 }

@@ -250,7 +250,9 @@ function take(state: State, input: MembershipInput): void {
 }
 
 function onTick(state: State): void {
-  for (const timer of state.timers.expire(state.now)) {
+  const timers = state.timers.expire(state.now)
+  state.evidence.isRoutine = timers.length === 1 && timers[0] === 'table'
+  for (const timer of timers) {
     if (!state.life.ended) onTimer(state, timer)
   }
 }

@@ -15,7 +15,7 @@ export const ticketRows: readonly Row[] = [1, 64].flatMap((inFlight) =>
       name: `tickets-${inFlight}-backlog-${backlog}`,
       what: `hand-overs per second, ${inFlight} in flight, ${thousands(backlog)} outstanding`,
       against: 'an INSERT and a DELETE on the same PostgreSQL',
-      ...(inFlight > 1 && { atLeast: 0.5 }),
+      atLeast: inFlight > 1 ? 0.7 : 0.2,
       measure: ({ forMs }) => measure(inFlight, backlog, forMs),
     }),
   ),

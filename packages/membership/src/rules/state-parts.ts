@@ -76,9 +76,9 @@ export interface Evidence {
   judgeFrom: Instant
   /** Before this instant no member is evicted. */
   evictFrom: Instant
-  /** True while the current input is a heartbeat that reports no suspect. */
+  /** True while the current input is a heartbeat that reports no suspect, or only concerns the table of tickets. */
   isRoutine: boolean
-  /** Until then such a heartbeat starts no review, because the last one found a stable cluster. */
+  /** Until then such an input starts no review, because the last one found a stable cluster. */
   stableUntil: Instant
 }
 

@@ -22,6 +22,7 @@ export function onTableResponse(state: StoreState, answer: RegisterAnswer): void
   if (request?.number !== answer.request) return
   attachment.request = undefined
   attachment.answeredAt = state.now
+  state.evidence.isRoutine = answer.outcome === 'swapped'
   const { operation } = request
   if (answer.outcome === 'unknown') onFailure(state, answer.reason)
   else if (answer.outcome === 'swapped' && table !== undefined) onWritten(state, table)

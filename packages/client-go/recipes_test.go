@@ -108,7 +108,7 @@ func TestAFailedJobReturnsAtOnceAndIsNotRepeated(t *testing.T) {
 	_, err := a.RunOnce(background, t.Name(), options, func(context.Context, *Lock) error { return failure })
 	is(t, err, failure)
 	a.Close()
-	must(t, b.WithLock(background, t.Name(), nothing))
+	must(t, b.WithLock(background, t.Name(), nil, nothing))
 	ran, err := b.RunOnce(background, t.Name(), options, nothing)
 	must(t, err)
 	equal(t, ran, false)

@@ -81,12 +81,19 @@ export async function readLoopbackToken(address: string): Promise<string | undef
   return port === undefined ? undefined : (await readNewest(tokenFile(port)))?.text
 }
 
+/** `mark`: the listener has saved sessions. `alive`: it runs, and may have others. */
+type MarkKind = 'mark' | 'alive'
+
 /**
  * Writes or removes a restart file for the next listener on this port. Rejects when it cannot be written to
  * any directory.
  */
-export async function markLoopbackPort(port: number, isMarked: boolean): Promise<void> {
-  const name = restartFile(port)
+export async function markLoopbackPort(
+  port: number,
+  isMarked: boolean,
+  kind: MarkKind = 'mark',
+): Promise<void> {
+  const name = restartFile(port, kind)
   if (isMarked) assertAny(await writeAll(name, `${uptime()}`), 'a mark for the next start')
   else await Promise.allSettled(tokenFolders().map((folder) => rm(join(folder, name))))
 }
@@ -95,8 +102,11 @@ export async function markLoopbackPort(port: number, isMarked: boolean): Promise
  * The age of the port's last restart file in ms, measured by system uptime. `undefined` when there is none from
  * this boot.
  */
-export async function loopbackMarkAgeMs(port: number): Promise<number | undefined> {
-  const ageMs = 1_000 * (uptime() - Number((await readNewest(restartFile(port)))?.text))
+export async function loopbackMarkAgeMs(
+  port: number,
+  kind: MarkKind = 'mark',
+): Promise<number | undefined> {
+  const ageMs = 1_000 * (uptime() - Number((await readNewest(restartFile(port, kind)))?.text))
   return ageMs >= 0 ? ageMs : undefined
 }
 
@@ -151,7 +161,7 @@ export function tokenFolders(): readonly string[] {
 
 const tokenFile = (port: number | string): string =>
   `${typeof port === 'number' ? port : createHash('sha256').update(port).digest('hex')}.token`
-const restartFile = (port: number): string => `${port}.mark`
+const restartFile = (port: number, kind: MarkKind): string => `${port}.${kind}`
 
 function writeAll(name: string, text: string): Promise<readonly PromiseSettledResult<void>[]> {
   return Promise.allSettled(tokenFolders().map((folder) => write(folder, name, text)))

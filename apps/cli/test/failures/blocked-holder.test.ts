@@ -4,7 +4,9 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'
-import { expect, test } from 'vitest'
+import { createNode } from '@holdfast/node'
+import getPort from 'get-port'
+import { expect, onTestFinished, test } from 'vitest'
 import { folderOfTest } from '../support/folder.ts'
 import { startPlayCluster } from '../support/play-cluster.ts'
 
@@ -47,6 +49,22 @@ test('the block shows in the logs, in status and in why, and outlasts the death 
   expect(stdout).toContain('held true')
   expect(stderr).toContain('HoldfastBlockWarning')
   await next
+})
+
+test('a blocked program does not fail over to another cluster', async () => {
+  const port = await getPort()
+  const addresses = [toFirst, `ws://127.0.0.1:${port}`, cluster.addressOf('n2')]
+  const { goOn } = await startBlocked('export', addresses.join())
+  const { token: clientToken } = cluster.login
+  const place = { name: 'n4', cluster: 'play', listen: { port }, timing: 'wan' }
+  const stranger = await createNode({ ...place, clientToken, quickStart: true })
+  onTestFinished(() => stranger.close())
+  await using rival = await cluster.connect(1)
+  await cluster.restartNode('n1', 'SIGKILL')
+  await delay(2 * BLOCK_MS)
+  expect(await rival.lockspace('default').tryAcquire('export')).toBeUndefined()
+  await stranger.close()
+  expect((await goOn()).stdout).toContain('held true')
 })
 
 test('an operator can revoke the lock of a blocked program', async () => {

@@ -17,7 +17,7 @@
  */
 import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
-import { timeOfDay } from '@holdfast/transport/timers'
+import { clearInterval, setInterval, timeOfDay } from '@holdfast/transport/timers'
 import {
   loopbackMarkAgeMs,
   loopbackMarksKeptMs,
@@ -64,4 +64,30 @@ export async function restartFileTime(address: string): Promise<number | undefin
   const ageMs = port === undefined ? undefined : await loopbackMarkAgeMs(port)
   const isFresh = ageMs !== undefined && ageMs < ORDERED_PROMISE_MAX + SLACK_MS
   return isFresh ? timeOfDay() - ageMs : undefined
+}
+
+/**
+ * A killed node also has sessions that it has not saved. So it keeps a second file fresh while it runs. Resolves with a
+ * function that ends this, and removes the file unless a client may still rely on a lease.
+ */
+export async function markAlive(address: string): Promise<(isRelied: boolean) => Promise<void>> {
+  const port = loopbackPort(address)
+  let writing: Promise<unknown> = Promise.resolve()
+  const mark = async (isAlive: boolean): Promise<void> => {
+    if (port === undefined) return
+    // Where no file can be written, the next node waits anyway.
+    writing = writing.then(() => markLoopbackPort(port, isAlive, 'alive')).catch(() => undefined)
+    await writing
+  }
+  const timer = setInterval(() => void mark(true), SLACK_MS / 2).unref()
+  await mark(true)
+  return (isRelied) => {
+    clearInterval(timer)
+    return mark(isRelied)
+  }
+}
+
+/** True if a node has run on this port so recently that its clients may still have leases. */
+export async function wasAlive(port: number): Promise<boolean> {
+  return ((await loopbackMarkAgeMs(port, 'alive')) ?? Infinity) < ORDERED_PROMISE_MAX + SLACK_MS
 }

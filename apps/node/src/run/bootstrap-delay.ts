@@ -9,7 +9,7 @@ import { PEER_LIMITS } from '@holdfast/driver'
 import { ORDERED_PROMISE_MAX, TIMING_DEFAULT } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
 import { loopbackMarksKeptMs } from '@holdfast/transport-ws/internal'
-import { canWriteRestartFiles } from '../host/restart-file.ts'
+import { canWriteRestartFiles, wasAlive } from '../host/restart-file.ts'
 import { timingOf } from '../options/check-options.ts'
 import type { NodeOptions } from '../options/options.ts'
 
@@ -39,13 +39,14 @@ export function admitsPeers({ peerToken, sparePeerToken, transport }: NodeOption
 }
 
 /**
- * A predecessor shares only a fixed address, and only the restart file of a port reveals its clients
- * (`restart-file.ts`). A node that saves no sessions writes none. A new container has lost those files, and a
- * read-only root cannot store them.
+ * A predecessor shares only a fixed address, and only the files for a port reveal its clients (`restart-file.ts`).
+ * A node that saves no sessions does not rely on them. A new container has lost those files, and a read-only root
+ * cannot store them.
  */
 async function mayMissClients(options: NodeOptions): Promise<boolean> {
   const { listen, socketPath, dataDir, limits } = options
   if (listen?.port === 0) return socketPath !== undefined
   if (dataDir === undefined || limits?.restartMs === 0) return true
+  if (await wasAlive(listen?.port ?? 7_400)) return true
   return !(await canWriteRestartFiles()) || (await loopbackMarksKeptMs()) < ORDERED_PROMISE_MAX
 }

@@ -67,7 +67,8 @@ interface Parts {
   /** The local listen address. */
   readonly listened: string
   readonly markedAt: number | undefined
-  readonly withdrawToken: () => Promise<void>
+  /** Removes the files that announce this incarnation on its machine. */
+  readonly withdraw: (end: StartEnd) => Promise<void>
   readonly listenMs: Millis
 }
 
@@ -358,7 +359,7 @@ export class RunningIncarnation {
     await new Promise((resolve) => setImmediate(resolve))
     this.#peers.close()
     await this.#parts.transport.close()
-    await this.#parts.withdrawToken()
+    await this.#parts.withdraw(end)
     const isAsked = end.why === 'closed' || end.why === 'left'
     const record = isAsked ? this.#machine?.lastRecord?.(this.#clock.now()) : undefined
     // Without this write the next start is only slower.

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import type { PeerIdentity, Transport } from '@holdfast/transport'
 import type { RecordStore } from '../host/record-store.ts'
-import { restartFileTime } from '../host/restart-file.ts'
+import { markAlive, restartFileTime } from '../host/restart-file.ts'
 import { bootstrapDelayMs } from './bootstrap-delay.ts'
 import { EarlyChannels } from './early-channels.ts'
 import { hostLimits } from './host-limits.ts'
@@ -32,6 +32,11 @@ export async function startIncarnation(
     const hasPeerAddress = transport instanceof StoreTransport
     const address = hasPeerAddress ? listened : (options.advertise ?? listened)
     const withdrawToken = await publishToken(options, listened, incarnation)
+    // Before this incarnation marks the port itself.
+    const listenMs = await bootstrapDelayMs(options)
+    const hasOwnPort = options.store === undefined && options.listen?.port !== 0
+    const stopMarking = hasOwnPort ? await markAlive(listened) : undefined
+    let wasDialed = false
     const start = new RunningIncarnation({
       options: { ...options, limits },
       store,
@@ -41,11 +46,16 @@ export async function startIncarnation(
       peerAddress: hasPeerAddress ? transport.peerAddress : address,
       listened,
       markedAt: await restartFileTime(listened),
-      withdrawToken,
-      listenMs: await bootstrapDelayMs(options),
+      async withdraw({ why }) {
+        await Promise.all([withdrawToken(), stopMarking?.(wasDialed && why !== 'left')])
+      },
+      listenMs,
     })
     start.run()
-    early.passTo((channel) => start.accept(channel))
+    early.passTo((channel) => {
+      wasDialed = true
+      start.accept(channel)
+    })
     options.onEvent?.({ kind: 'started', address, incarnation })
     return start
   } catch (error) {

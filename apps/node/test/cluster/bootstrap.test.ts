@@ -136,11 +136,12 @@ test.concurrent('a new cluster grants no lock that a client of its hung predeces
 
 test.concurrent.for([
   ['without a data directory', () => ({})],
+  ['on an empty directory', (dataDir) => ({ dataDir })],
   ['that saves no sessions', (dataDir) => ({ dataDir, limits: { restartMs: 0 } })],
   ['on a socket', (folder) => ({ listen: { port: 0 }, socketPath: `${folder}.sock` })],
 ])('a node %s waits for the clients of its killed predecessor', async ([, more], context) => {
   const folder = await folderOfTest(context)
-  const place = { name: 'n1', listen: { port: await getPort() }, clientToken, timing: 'wan' }
+  const place = { name: 'n1', listen: { port: await getPort() }, clientToken, timing: 'default' }
   const optionsIn = (name: string) => ({ ...place, ...more(join(folder, name)) })
   const predecessor = await startNodeProcess({ node: { ...optionsIn('old'), quickStart: true } })
   await using client = await connect(predecessor.address, { token: clientToken })

@@ -176,7 +176,7 @@ export const EXEMPTIONS = {
     ({ mustOutlastOutage, wasTried }) => wasTried && mustOutlastOutage(),
   ),
   'disk-spared': when<{ couldFoundAnew: boolean }>(
-    'A node that has lost its disk can reach its cluster',
+    'The initial voters do not all lose their disks',
     ({ couldFoundAnew }) => couldFoundAnew,
   ),
 }

@@ -37,6 +37,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'former-voters-not-asked',
+    seed: 11,
     file: `${log}/reader.ts`,
     find: 'epoch >= newest',
     replace: 'false',

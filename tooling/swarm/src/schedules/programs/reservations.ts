@@ -4,7 +4,7 @@ import type { WorldNode } from '../../base/world-node.ts'
 import { Violation } from '../../checkers/checker.ts'
 import { rollingRestarts, withMovingClients } from '../failover/moves.ts'
 import type { Schedule } from '../script/schedule.ts'
-import { inRounds, type Stage } from '../script/stage.ts'
+import { inRounds, primaryOf } from '../script/stage.ts'
 import { stagedOnStore } from '../store/store-worlds.ts'
 import { earlyEnds } from './early-ends.ts'
 import { forbidOlderVersions, withTables } from './ticket-tables.ts'
@@ -90,12 +90,6 @@ const inUpgrades: Schedule = {
   ...rollingRestarts,
   name: 'tickets-in-upgrades',
   prepare: (options) => ({ ...rollingRestarts.prepare(options), reservations: 'kept' }),
-}
-
-function primaryOf(stage: Stage, leader: WorldNode): WorldNode {
-  const [oldest] =
-    leader.machine?.view?.members.toSorted((a, b) => a.joined - b.joined || a.id - b.id) ?? []
-  return stage.node(oldest?.node ?? leader.name)
 }
 
 /** A node restarts, and the primary's snapshot does not reach it. It must not ask for any name (V5). */

@@ -1,7 +1,7 @@
 /** All voters crash, and only a quorum comes back. Its disks must have every ticket and marker, and none that was used. */
 import type { Schedule, StagedNode } from '../script/schedule.ts'
 import { staged, voters } from '../script/schedule.ts'
-import { inRounds, type Stage } from '../script/stage.ts'
+import { inRounds, primaryOf, type Stage } from '../script/stage.ts'
 
 const CLUSTERS: readonly (readonly StagedNode[])[] = [
   voters(1),
@@ -24,11 +24,11 @@ const inPowerCuts = inRounds({
     reservations: 'kept',
   }),
   lengthInLeases: 14,
-  round(stage) {
+  round(stage, leader) {
     const { world, random, promiseMs } = stage
     if (stage.others().length === 1) return stage.after(5 * promiseMs, () => cutPower(stage))
-    const stale = random.pick(stage.others())
-    const fresh = random.pick(stage.others(stale))
+    const fresh = random.pick([primaryOf(stage, leader), random.pick(stage.others())])
+    const stale = random.pick(stage.others(fresh))
     const latency = { kind: 'constant', ms: promiseMs / 20 } as const
     const fault = random.pick([
       () => [stage.abandon(stale), stale.crash()],

@@ -261,3 +261,10 @@ export function isActiveWithout(node: WorldNode, other: WorldNode): boolean {
   const { machine } = node
   return machine?.membership.mayTakeOver(node.localNow()) === true && !hasMember(node, other)
 }
+
+/** The longest-standing member in that node's view, which orders the changes of reservations. */
+export function primaryOf(stage: Stage, node: WorldNode): WorldNode {
+  const [oldest] =
+    node.machine?.view?.members.toSorted((a, b) => a.joined - b.joined || a.id - b.id) ?? []
+  return stage.node(oldest?.node ?? node.name)
+}

@@ -9,17 +9,21 @@
 import { recipeLabels } from '@holdfast/lock-engine/internal'
 import { delay, performance, timeOfDay } from '@holdfast/transport/timers'
 import { LockLostError, LockTimeoutError } from '../base/errors.ts'
-import { type Name, resourceOf } from '../base/name.ts'
+import { type Name, nameOf, resourceOf } from '../base/name.ts'
 import {
   deadline,
   eitherSignal,
   TIME_IS_UP,
   timeoutClock,
   type WaitOptions,
+  withTimeout,
 } from '../base/waiting.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
-import type { Lockspace } from '../lockspace/lockspace.ts'
+import { newReservationId, unreserve } from '../lock/reservation.ts'
+import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
+import type { LockspaceContext } from '../lockspace/lockspace-context.ts'
+import { repeatInAnySession } from '../session/queries.ts'
 import { RunMarker } from './run-marker.ts'
 
 /** The shortest life of a marker, in ms. So a call has a second to reach a node, however short `atLeastMs` is. */
@@ -31,6 +35,12 @@ const RETRY_MS = 250
 const TIME_ORIGIN = globalThis.performance.timeOrigin
 /** The losses that an operator or the program itself has asked for. */
 const FINAL_LOSSES: readonly LockLostError['reason'][] = ['revoked', 'asked', 'lockspace-left']
+
+/**
+ * For each connection and job, the marker of an attempt that lost its session before the job began, as in a long outage
+ * of the store. The next attempt removes it, even that of another call: the agent repeats its calls by itself.
+ */
+const abandonedBy = new WeakMap<object, Map<string, string>>()
 
 interface RunTerms extends WaitOptions {
   readonly atLeastMs: number
@@ -54,6 +64,9 @@ export class RunClaim {
   readonly lifeMs: number
   /** The time since the run was due, in ms. */
   readonly #ageMs: () => number
+  readonly #context: LockspaceContext | undefined
+  readonly #abandoned: Map<string, string>
+  readonly #key: string
 
   constructor(lockspace: Lockspace, name: Name, terms: RunTerms) {
     const { atLeastMs, leaveMark = true } = terms
@@ -63,6 +76,11 @@ export class RunClaim {
     this.#ageMs = () => Math.max(timeOfDay() - realDueAt, performance.now() - calledAt)
     this.lockspace = lockspace
     this.name = name
+    this.#context = NamedLockspace.contextOf(lockspace)
+    const connection = this.#context?.manager ?? lockspace
+    this.#abandoned = abandonedBy.get(connection) ?? new Map()
+    abandonedBy.set(connection, this.#abandoned)
+    this.#key = JSON.stringify([this.#context?.space, nameOf(name)])
     this.timeLeft = deadline(terms)
     this.lifeMs = 2 * timeToClaim(atLeastMs)
     // A timer may fire before its `dueAt`.
@@ -77,39 +95,56 @@ export class RunClaim {
 
   /** The lock of the job, when the marker is set. `undefined` if the job runs or has run elsewhere. */
   async take(): Promise<Lock | undefined> {
-    // A long outage of the store ends the session. Its marker and its locks then prove no other run.
-    for (let doubtsUntil = 0; ; await delay(RETRY_MS)) {
-      const outcome = await this.#tryToTake()
-      if (outcome === 'interrupted') {
-        await this.marker?.withdraw(this.#limits(this.lifeMs / 2))
+    let doubtsUntil = 0
+    for (; ; await delay(RETRY_MS)) {
+      const id = this.#abandoned.get(this.#key)
+      if (id !== undefined) {
+        await this.#withdraw(id)
+        // The locks of the lost session may outlast its marker, so a busy lock proves no other run yet.
         doubtsUntil = performance.now() + LINGER_MS
-      } else if (outcome !== undefined || performance.now() >= doubtsUntil) return outcome
+      }
+      const outcome = await this.#tryToTake(newReservationId())
+      if (outcome === 'interrupted') continue
+      if (outcome !== undefined || performance.now() >= doubtsUntil) return outcome
     }
   }
 
-  async #tryToTake(): Promise<Lock | undefined | 'interrupted'> {
+  /** Removes the marker of an interrupted attempt, in case it was committed. */
+  async #withdraw(id: string): Promise<void> {
+    const { manager, space } = this.#context as LockspaceContext
+    await withTimeout(this.#limits(this.lifeMs / 2), this.tooLate.bind(this), (signal) =>
+      repeatInAnySession(
+        () => manager.next(signal),
+        (session) => unreserve(session, space, id, signal),
+      ),
+    )
+    if (this.#abandoned.get(this.#key) === id) this.#abandoned.delete(this.#key)
+  }
+
+  async #tryToTake(id: string): Promise<Lock | undefined | 'interrupted'> {
     const lock = await this.tryInTime()
     if (lock === undefined) return undefined
     try {
-      if (await this.#mark(lock)) return lock
+      if (await this.#mark(lock, id)) return lock
       await lock[Symbol.asyncDispose]()
       return undefined
     } catch (error) {
       const loss: unknown = lock.signal.reason
       await lock[Symbol.asyncDispose]()
       if (!LockLostError.is(loss)) throw error
-      if (this.marker === undefined || FINAL_LOSSES.includes(loss.reason)) throw loss
+      if (!this.marker || !this.#context || FINAL_LOSSES.includes(loss.reason)) throw loss
+      this.#abandoned.set(this.#key, id)
       return 'interrupted'
     }
   }
 
   /** False if a marker is there already. */
-  async #mark(lock: Lock): Promise<boolean> {
+  async #mark(lock: Lock, id: string): Promise<boolean> {
     const signal = eitherSignal(this.timeLeft().signal, lock.signal)
     if (await this.marker?.isSet({ ...this.#limits(this.lifeMs / 2), signal })) return false
     if (!this.isInTime) throw this.tooLate()
     // The lock keeps the others away now, so the store may take until the marker would have expired.
-    await this.marker?.set(lock, () => ({ ...this.#limits(this.lifeMs), signal }))
+    await this.marker?.set(lock, () => ({ ...this.#limits(this.lifeMs), signal }), id)
     lock.assertHeld()
     return true
   }

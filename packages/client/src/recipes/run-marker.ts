@@ -10,10 +10,9 @@ import type { Name, RangeLike } from '../base/name.ts'
 import type { WaitOptions } from '../base/waiting.ts'
 import type { Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
-import { newReservationId, reserve, unreserve, withinLimits } from '../lock/reservation.ts'
+import { newReservationId, reserve, withinLimits } from '../lock/reservation.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { DESPITE_DRAIN } from '../manager/drain.ts'
-import { repeatInAnySession } from '../session/queries.ts'
 import { derivedName } from './derived-name.ts'
 
 /** The name of the lock on which the job leaves its markers. */
@@ -35,8 +34,6 @@ export class RunMarker {
   readonly #name: Name
   readonly #range: RangeLike
   readonly #forMs: number
-  /** The last reservation that this program has asked for. */
-  #asked: { readonly record: LockRecord; readonly id: string } | undefined
 
   constructor(lockspace: Lockspace, job: Name, { dueAt, atLeastMs, forMs }: MarkerTimes) {
     this.#lockspace = lockspace
@@ -55,32 +52,17 @@ export class RunMarker {
   }
 
   /** Resolves when the cluster has committed the marker. The caller holds the lock of the job. */
-  async set(job: Lock, limits: () => WaitOptions): Promise<void> {
+  async set(job: Lock, limits: () => WaitOptions, id: string = newReservationId()): Promise<void> {
     const lock = await this.#tryLock('EX', limits())
     const record = lock?.handle ?? job.handle
     if (!(record instanceof LockRecord))
       throw new TypeError('`runOnce` needs a lockspace from this copy of the package')
     const refuse = (why: string): Error => new LockRefusedError(record.subject(), why)
     if (lock === undefined) throw refuse('a lock holds the name of its marker, which ends in /ran')
-    const [id, terms] = [newReservationId(), { forMs: this.#forMs, isMarker: true }]
-    this.#asked = { record, id }
+    const terms = { forMs: this.#forMs, isMarker: true }
     const asking = withinLimits(record, limits(), (signal) => reserve(record, terms, signal, id))
     this.isLeft = (await asking.finally(() => lock.release())) !== undefined
     if (!this.isLeft) throw refuse('the node no longer has the lock of the marker')
-  }
-
-  /** Removes what `set` has left in a session that ended. The job must not have begun. */
-  async withdraw(limits: WaitOptions): Promise<void> {
-    const manager = NamedLockspace.contextOf(this.#lockspace)?.manager
-    if (this.#asked === undefined || manager === undefined) return
-    const { record, id } = this.#asked
-    await withinLimits(record, limits, (signal) =>
-      repeatInAnySession(
-        () => manager.next(signal),
-        (session) => unreserve(session, record.resource.space, id, signal),
-      ),
-    )
-    this.#asked = undefined
   }
 
   #tryLock(mode: 'PR' | 'EX', limits: WaitOptions): Promise<Lock | undefined> {

@@ -86,11 +86,11 @@ const bugs: readonly Bug[] = [
     schedule: 'tickets-in-upgrades',
   },
   {
-    name: 'failure-takes-marker',
-    file: 'packages/client/src/recipes/run-once.ts',
-    find: 'if (leftMs() > 0) early.reject(error)',
-    replace: 'await marker?.withdraw({})',
-    note: 'a job that has failed runs again',
+    name: 'job-ignores-marker',
+    file: 'packages/client/src/recipes/run-claim.ts',
+    find: 'leaveMark = true',
+    replace: 'leaveMark = false',
+    note: 'a job whose program has let go of its lock runs again',
     schedule: 'tickets-in-upgrades',
   },
 ]

@@ -129,6 +129,7 @@ export class NodeParts {
       reservations: this.locks.reservations,
       view: () => this.membership.view,
       session: (session) => this.sessionManager.get(session),
+      programOf: (session) => this.sessionManager.programOf(session),
       isMoving: (session) => (this.routes.table.get(session)?.phase ?? 'serving') !== 'serving',
       notify: (session, event, now) => this.sessionManager.notify(session, event, now),
     })

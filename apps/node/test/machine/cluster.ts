@@ -43,6 +43,8 @@ export class MachineCluster {
   now = 0
   latencyMs = 1
   diskMs = 0
+  /** What the next node that starts speaks, if not the versions of this release. */
+  protocols: { readonly oldest: number; readonly newest: number } | undefined
   /** The shortest time between two ticks of a node. So work in chunks takes time. */
   turnMs = 0
   readonly nodes = new Map<string, Running>()
@@ -61,8 +63,9 @@ export class MachineCluster {
   constructor(
     names: readonly string[] = ['n1', 'n2', 'n3'],
     weights: Readonly<Record<string, number>> = {},
-    { timing = TIMING_DEFAULT } = {},
+    { timing = TIMING_DEFAULT, protocols = undefined } = {},
   ) {
+    this.protocols = protocols
     this.#timing = timing
     this.#names = names
     this.#weights = weights
@@ -90,6 +93,7 @@ export class MachineCluster {
         genesis: this.#names.map((node) => ({ node, votes: 1 })),
         seeds: others.map((node) => ({ node, address: address(node) })),
         timing: this.#timing,
+        protocols: this.protocols,
         random,
         record,
       },

@@ -45,14 +45,11 @@ async function start(store) {
   return { cluster, space, stop }
 }
 
-test('ordinary locks and orphans cause no write, and only tickets outlast a restart', async () => {
+test('ordinary locks cause no write, and tickets outlast a restart', async () => {
   const store = plainStore()
   const before = await start(store)
   const { writes } = store
-  for (let at = 0; at < 200; at += 1)
-    await (await before.space.acquire(`plain-${at}`, { persistent: true })).unlock({
-      orphan: at % 2 === 0,
-    })
+  for (let at = 0; at < 200; at += 1) await (await before.space.acquire(`plain-${at}`)).unlock()
   // Keepalive writes go on meanwhile.
   expect(store.writes - writes).toBeLessThan(20)
   expect(store.record.text).not.toContain('attachment')

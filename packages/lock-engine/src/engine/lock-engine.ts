@@ -229,6 +229,12 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
     isPersistent(session: number, lock: number): boolean
     /** `undefined` once the session has ended or moved. */
     backingOf(session: number, lock: number): LockBacking | undefined
+    /** This node's persistent locks and orphans, without tickets and markers. `orphan` is the claim of one. */
+    lasting(): Iterable<{
+      readonly session: number
+      readonly lock: number
+      readonly orphan?: string
+    }>
     /** The reservations that back the lock of that name. */
     backing(name: string): readonly { readonly id: string; readonly text: string }[]
     /** The lockspace of a reservation. */

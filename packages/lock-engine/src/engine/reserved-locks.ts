@@ -5,7 +5,7 @@ import type { HeldLock } from '../holder/lock.ts'
 import { flag, has } from '../model/flags.ts'
 import { priorityDefault } from '../model/limits.ts'
 import { type LockMode, rankOf } from '../model/lock-mode.ts'
-import type { LockBacking } from '../model/reservation.ts'
+import { isMarker, type LockBacking } from '../model/reservation.ts'
 import { keyOfPath, nameOf, type ResourceKey, rootOf } from '../model/resource-key.ts'
 import {
   lockName,
@@ -15,6 +15,7 @@ import {
 } from '../protocol/reserved-claim.ts'
 import type { ReclaimTables } from '../reclaim/tables.ts'
 import type { Job } from '../services/long-work.ts'
+import type { LockEngine } from './lock-engine.ts'
 
 interface ReservedTables extends ReclaimTables {
   now: Instant
@@ -62,11 +63,22 @@ export class ReservedLocks {
     lone.unfoldOne(session, number)
     const lock = holders.registry.lockOf(session, number)
     if (lock?.granted === undefined || lock.unlock !== undefined) return { name }
-    // The holder may write a newer value at any time.
-    const { value: _, ...claim } = claimOf(lock, lock.granted)
-    const text = JSON.stringify({ ...claim, backs: name })
+    const text = backingClaimOf(lock, lock.granted, name)
     const { inherits, parent } = lock
     return { name, claim: text, inherits, stays: stays(lock), parent: parent?.sessionLock }
+  }
+
+  *lasting(): ReturnType<LockEngine['reserved']['lasting']> {
+    const { holders, view } = this.#tables
+    for (const held of holders.registry.locks.each()) {
+      const { session, sessionLock: lock, granted, unlock, survival } = held
+      if (granted === undefined || unlock || survival?.handOver || isMarker(held.key, held.range))
+        continue
+      if (survival?.orphan !== undefined) {
+        const name = lockName(view, { holder: view.self, session, route: undefined }, lock)
+        yield { session, lock, orphan: backingClaimOf(held, granted, name) }
+      } else if (has(held.traits, flag.persistent)) yield { session, lock }
+    }
   }
 
   #nameOf(session: number, lock: number): string | undefined {
@@ -133,6 +145,12 @@ function stays({ granted, unlock, traits, below = new Set() }: HeldLock): boolea
   if (granted === undefined || unlock !== undefined) return false
   for (const child of below) if (stays(child)) return true
   return has(traits, flag.persistent)
+}
+
+/** Without the value, because the holder may write a newer one at any time. */
+function backingClaimOf(lock: HeldLock, mode: LockMode, backs: string): string {
+  const { value: _, ...claim } = claimOf(lock, mode)
+  return JSON.stringify({ ...claim, backs })
 }
 
 function claimOf(lock: HeldLock, mode: LockMode): ReservedClaim {

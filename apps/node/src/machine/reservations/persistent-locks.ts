@@ -9,7 +9,6 @@ import type { View } from '@holdfast/membership'
 import { type AttachedItem, isUpgraded } from '@holdfast/membership/internal'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import { refusalOf } from '@holdfast/session/internal'
-import type { OpenSession } from '../sessions/sessions.ts'
 import type { Outcome } from './messages.ts'
 import { FULL } from './quota.ts'
 import type { Reservations } from './reservations.ts'
@@ -28,12 +27,18 @@ const CHANGE_NOTHING: readonly string[] = ['refused', 'nothing-to-cancel', 'not-
 type EngineEvent = Extract<EngineOutput, { readonly kind: 'event' }>['event']
 type LockEvent = Extract<EngineEvent, { readonly lock: number }>
 
+interface OpenSession {
+  readonly session: number
+  readonly program: { readonly name: string }
+}
+
 interface Context {
   readonly self: NodeName
   readonly engine: LockEngine
   readonly reservations: Reservations
   view(): View | undefined
   session(session: number): OpenSession | undefined
+  programOf(session: number): OpenSession['program'] | undefined
   /** True while the session fails over, and repeats its calls. */
   isMoving(session: number): boolean
   notify(session: number, event: EngineEvent, now: Instant): void
@@ -68,8 +73,9 @@ interface Job {
   stayed?: boolean
   /** The jobs that wait for this one. */
   readonly below: Set<Job>
-  /** What the job waits for. A number is the call of its own unlock. */
-  awaits?: 'commit' | 'parent' | number | undefined
+  awaits?: 'commit' | 'parent' | undefined
+  /** The number of the unlock that gives the lock back, until its completion. */
+  undoing?: number | undefined
 }
 
 interface SessionState {
@@ -86,6 +92,9 @@ export class PersistentLocks {
   readonly #later = new Set<Job>()
   #retryAt: Instant | undefined
   #ids = 0
+  #wasMixed = false
+  /** The uncommitted reservations of orphans from before the upgrade. */
+  readonly #unbacked: AttachedItem[] = []
 
   constructor(node: Context) {
     this.#node = node
@@ -93,9 +102,21 @@ export class PersistentLocks {
 
   /** Gives a call to the engine, unless its result could not be backed (Y2). */
   call(session: number, call: EngineCall, now: Instant): void {
+    if (call.kind === 'cancel' && this.#cancel(session, call, now)) return
     const refusal = 'lock' in call ? this.#admit(session, call) : undefined
     if (refusal === undefined) this.#node.engine.handle({ kind: 'call', session, call }, now)
     else this.onEvent(session, refusal, now)
+  }
+
+  /** A request that waits only for its commit can still be cancelled, so a timeout in an outage leaves no orphan. */
+  #cancel(session: number, { call, lock }: LockCall, now: Instant): boolean {
+    const open = this.#node.session(session)
+    const job = open && this.#sessions.get(open)?.jobs.get(lock)
+    if (job?.first?.kind !== 'request' || !job.events.some(isGrant)) return false
+    const ending = { kind: 'completion', lock, outcome: 'cancelled' } as const
+    this.#undo(job, job.first, { ...ending, call: job.first.call }, now)
+    job.events.push({ ...ending, call })
+    return true
   }
 
   #admit(session: number, call: LockCall): EngineEvent | undefined {
@@ -139,7 +160,7 @@ export class PersistentLocks {
       this.#node.notify(session, event, now)
       return
     }
-    if (event.kind === 'completion' && event.call === job.awaits) job.awaits = undefined
+    if (event.kind === 'completion' && event.call === job.undoing) job.undoing = undefined
     else job.events.push(event)
     // The answer to `leave-space` follows, and must not overtake this.
     if (event.kind === 'lost') this.#flush(job, now)
@@ -180,10 +201,41 @@ export class PersistentLocks {
       this.#later.clear()
       this.#retryAt = undefined
     }
+    this.#findOlderLocks()
+    this.#backOlderOrphans(now)
     for (const job of this.#due) {
       if (this.#node.reservations.pending >= PENDING_MAX) return
       this.#due.delete(job)
-      if (job.awaits === undefined && !this.#later.has(job)) this.#step(job, now)
+      if ((job.awaits ?? job.undoing) === undefined && !this.#later.has(job)) this.#step(job, now)
+    }
+  }
+
+  /** Once no member can run 0.4.0, backs the locks from before. */
+  #findOlderLocks(): void {
+    const { engine, view, programOf } = this.#node
+    const isMixed = !isUpgraded(view() ?? { protocol: 0 })
+    const older = this.#wasMixed && !isMixed ? engine.reserved.lasting() : []
+    this.#wasMixed = isMixed
+    for (const { session, lock, orphan } of older) {
+      const open = this.#node.session(session)
+      if (programOf(session)?.name.endsWith(LIBDLM)) continue
+      if (orphan !== undefined) this.#unbacked.push(this.#itemOf(orphan))
+      else if (open !== undefined) this.#due.add(this.#jobOf(open, lock))
+    }
+  }
+
+  /** Without room such an orphan stays in memory only. */
+  #backOlderOrphans(now: Instant): void {
+    const { reservations } = this.#node
+    while (this.#retryAt === undefined && reservations.pending < PENDING_MAX) {
+      const item = this.#unbacked.pop()
+      if (item === undefined) return
+      const onOutcome = (outcome: Outcome, at: Instant): void => {
+        if (outcome !== 'retry') return
+        this.#unbacked.push(item)
+        this.#retryAt ??= at + RETRY_MS
+      }
+      reservations.put(item, onOutcome, now)
     }
   }
 
@@ -223,7 +275,8 @@ export class PersistentLocks {
   }
 
   #put(job: Job, item: AttachedItem, now: Instant): void {
-    if (job.isFull && job.first !== undefined) this.#undo(job, job.first, now)
+    if (job.isFull && job.first !== undefined)
+      this.#undo(job, job.first, refusalOf(job.first, FULL, 'quota') as LockEvent, now)
     else this.#node.reservations.put(item, this.#await(job, item), now)
   }
 
@@ -263,13 +316,13 @@ export class PersistentLocks {
     for (const child of job.below) this.#resume(job, child)
   }
 
-  /** Gives a new lock back, and turns its grant into a refusal (Y2). */
-  #undo(job: Job, first: LockCall, now: Instant): void {
+  /** Gives a new lock back, and replaces its grant by `ending` (Y2). */
+  #undo(job: Job, first: LockCall, ending: LockEvent, now: Instant): void {
     const { call, lock } = first
     const orphan = first.kind === 'adopt' && first.redeem === undefined
     const later = job.events.filter((one) => one.kind === 'completion' && one.call !== call)
-    job.events = [refusalOf(first, FULL, 'quota') as LockEvent, ...later]
-    Object.assign(job, { awaits: call, first: undefined, isFull: false })
+    job.events = [ending, ...later]
+    Object.assign(job, { undoing: call, first: undefined, isFull: false })
     if (orphan) job.orphan = {}
     const unlock = { kind: 'unlock', call, lock, ...(orphan && { orphan }) } as const
     this.#node.engine.handle({ kind: 'call', session: job.open.session, call: unlock }, now)
@@ -288,6 +341,10 @@ export class PersistentLocks {
     // Y5: an orphan too many blocks others, but a lost one lets them in.
     return { id, text, forMs: FOREVER, mayReappear: true }
   }
+}
+
+function isGrant(event: LockEvent): boolean {
+  return event.kind === 'completion' && event.outcome === 'granted'
 }
 
 /** With `handOver` the orphan is a ticket of the old kind, which expires. */

@@ -94,7 +94,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['run'],
     ['failover'],
     ['deployment', 'many-locks', 'outages'],
-    ['alerts'],
+    ['alerts', 'kill-all'],
   ],
   'tooling/bench': [['measure'], ['peers'], ['sides'], ['rows']],
   'tooling/tidy/src': [['read'], ['rules']],

@@ -122,7 +122,7 @@ test('a member replaces the bound on clock drift that 0.2.0 has left in the reco
   await first.leave()
   using database = new DatabaseSync(file, { timeout: 60_000 })
   const read = database.prepare(
-    "SELECT record ->> '$.view.timing.rho' AS rho FROM holdfast WHERE cluster NOT LIKE '%.journal'",
+    "SELECT record ->> '$.view.timing.rho' AS rho FROM holdfast WHERE cluster = 'members.holdfast'",
   )
   database.exec("UPDATE holdfast SET record = json_set(record, '$.view.timing.rho', 0.01)")
   expect(read.get()).toEqual({ rho: 0.01 })

@@ -31,6 +31,7 @@ const LIFE_MS_MIN = 2_000
 /** How long the locks of a lost session may remain in a working cluster, in ms: the longest lease, and a recovery. */
 const LINGER_MS = 15_000
 const RETRY_MS = 250
+const DAY_MS = 86_400_000
 /** Read before a test fakes it. */
 const TIME_ORIGIN = globalThis.performance.timeOrigin
 /** The losses that an operator or the program itself has asked for. */
@@ -180,11 +181,11 @@ function programDate(): number {
 }
 
 /**
- * A test may fake `Date`, and still give a real time. The nearer clock is meant, but in a test cluster, whose markers
- * expire with the fake timers, only `performance.timeOrigin` is real.
+ * A test may fake `Date`, and still give a real time. The nearer clock is meant. But the markers of a test cluster
+ * expire with the fake timers, so there a time that they have merely passed is late.
  */
 function onRealClock(dueAt: number): number {
   const [now, agoByDate] = [timeOfDay(), programDate() - dueAt]
-  const mayBeReal = timeoutClock.isReal() || dueAt === TIME_ORIGIN
+  const mayBeReal = timeoutClock.isReal() || dueAt === TIME_ORIGIN || Math.abs(agoByDate) > DAY_MS
   return mayBeReal && Math.abs(now - dueAt) <= Math.abs(agoByDate) ? dueAt : now - agoByDate
 }

@@ -13,6 +13,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'log-on-one-voter',
+    seed: 11,
     file: `${log}/writer.ts`,
     find: '.filter(isOnQuorum)',
     replace: '',

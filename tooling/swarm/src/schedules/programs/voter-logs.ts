@@ -29,7 +29,7 @@ const inPowerCuts = inRounds({
     if (stage.others().length === 1) return stage.after(5 * promiseMs, () => cutPower(stage))
     const fresh = random.pick([primaryOf(stage, leader), random.pick(stage.others())])
     const stale = random.pick(stage.others(fresh))
-    const latency = { kind: 'constant', ms: promiseMs / 20 } as const
+    const latency = { kind: 'constant', ms: promiseMs / 3 } as const
     const fault = random.pick([
       () => [stage.abandon(stale), stale.crash()],
       () =>

@@ -22,6 +22,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'log-answer-before-sync',
+    seed: 39,
     file: `${log}/follower.ts`,
     find: 'this.#disk.writeLog(log)',
     replace: 'this.#disk.writeLog(log); this.#isWriting = false; this.flush(now)',

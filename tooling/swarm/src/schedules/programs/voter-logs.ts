@@ -49,7 +49,7 @@ const inPowerCuts = inRounds({
   },
 })
 
-/** Two nodes get votes, and all crash before the log reaches them. They are a quorum, and must wait for the first (L4). */
+/** Two nodes get votes, and all crash before the log reaches them. They are a quorum, and must wait for the first (X4). */
 const withFormerVoters = inRounds({
   name: 'tickets-with-former-voters',
   prepare: (options) => ({

@@ -46,7 +46,7 @@ export class Follower {
 
   receive(node: NodeName, request: Append | Read): void {
     if (!this.#disk.is(request.disk, request.cluster)) return
-    if (request.epoch < epochIn(request.cluster, this.#log?.header.fence)) return // L3
+    if (request.epoch < epochIn(request.cluster, this.#log?.header.fence)) return // X3
     if (request.epoch < epochIn(request.cluster, this.#incoming?.id)) return
     if (request.kind === 'log-append') this.#append(request)
     else this.#fence(request)
@@ -63,7 +63,7 @@ export class Follower {
     if (this.#isWriting && this.#disk.log?.batches === batches) return
     batches.push(...sent.slice(batches.length - from))
     const { length } = batches
-    // After a restart, the voter gets the log again from its beginning (L2).
+    // After a restart, the voter gets the log again from its beginning (X2).
     if (length < snapshot || (this.#log !== undefined && covers(this.#log, id, length))) return
     this.#log = { header: { ...id, fence: { cluster, epoch } }, batches, length }
   }
@@ -83,7 +83,7 @@ export class Follower {
     if (!isStored) this.#retryAt = now + RETRY_MS
   }
 
-  /** Writes what has changed. Answers only what the disk has (L1, L3). */
+  /** Writes what has changed. Answers only what the disk has (X1, X3). */
   flush(now: Instant): void {
     if (this.#isWriting || now < (this.#retryAt ?? now)) return
     const log = this.#log

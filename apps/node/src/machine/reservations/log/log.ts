@@ -31,7 +31,7 @@ export interface LogId extends Term {
 }
 
 export interface LogHeader extends LogId {
-  /** The voter takes no log of an earlier view (L3). */
+  /** The voter takes no log of an earlier view (X3). */
   readonly fence: Term
 }
 

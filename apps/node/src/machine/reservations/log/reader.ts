@@ -1,4 +1,4 @@
-/** Reads the voters' logs for a primary without a copy, until it is sure to have the newest (L3, L4). */
+/** Reads the voters' logs for a primary without a copy, until it is sure to have the newest (X3, X4). */
 import type { View } from '@holdfast/membership'
 import {
   type AttachedItem,

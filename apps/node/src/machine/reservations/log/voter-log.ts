@@ -1,4 +1,4 @@
-/** Makes the disks of the voters the store of reservations. The README has the rules L1 to L5. */
+/** Makes the disks of the voters the store of reservations. The README has the rules X1 to X5. */
 import type { Membership, View } from '@holdfast/membership'
 import {
   type AttachedItem,
@@ -116,7 +116,7 @@ export class VoterLog {
       loading.items = loading.reader.items() ?? (isAlone(view, self.node) ? saved() : [])
       this.#begin(view, loading.items, 0, now)
     }
-    return this.#writer?.stored() === undefined ? undefined : loading.items // L5
+    return this.#writer?.stored() === undefined ? undefined : loading.items // X5
   }
 
   receive(from: NodeName, message: LogMessage, now: Instant): void {

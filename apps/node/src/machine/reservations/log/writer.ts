@@ -76,7 +76,7 @@ export class Writer {
     this.#bytes += bytes + 32
   }
 
-  /** The serial of the last change that a quorum has on disk (L1). */
+  /** The serial of the last change that a quorum has on disk (X1). */
   stored(): number | undefined {
     const isOnQuorum = (length: number): boolean =>
       isQuorum(

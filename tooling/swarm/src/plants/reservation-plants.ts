@@ -13,6 +13,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'persistent-lock-not-backed',
+    seed: 5,
     file: 'apps/node/src/machine/reservations/persistent-locks.ts',
     find: 'view !== undefined && isUpgraded(view)',
     replace: 'false',

@@ -93,7 +93,11 @@ const alone = inRounds({
       }
       endEarly(stage, node, endings, () =>
         stage.when(
-          () => node.machine?.view !== undefined && node.machine.recovery.describe() === undefined,
+          // Recovery begins only when the node has read its reservations, and each orphan has one.
+          () =>
+            node.machine?.view !== undefined &&
+            (saved === 0 || node.machine.reservationCount > 0) &&
+            node.machine.recovery.describe() === undefined,
           () => {
             world.abandoned.delete(node.name)
             const left = node.machine?.engine.held().length ?? 0

@@ -113,7 +113,8 @@ async function holdSecret(store: string): Promise<() => Promise<void>> {
 /** Each node in turn, the first one back and forth again. Then an old program pauses for most of its session timeout. */
 async function steps({ nodes, restart, work, released, old, hasTimeout, store }): Promise<void> {
   await restart(0)
-  await restart(0, released)
+  // The last node of 0.4.0 takes the way back with it.
+  if (nodes.length > 1) await restart(0, released)
   for (const at of [...nodes.keys()].slice(0, -1)) await restart(at)
   const expectSecretUseless = store && (await holdSecret(store))
   await restart(nodes.length - 1)

@@ -2,7 +2,7 @@
 /** Nodes that are started as operators start them over the years: they gather, and never make two clusters of one name. */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { connect } from '@holdfast/client'
+import { connect, handOver, OrphanNotFoundError, redeem } from '@holdfast/client'
 import getPort from 'get-port'
 import { expect, test } from 'vitest'
 import { createNode, type Node, type NodeOptions } from '../../src/index.ts'
@@ -162,4 +162,31 @@ test.concurrent('fencing tokens rise over restarts of a node that stores nothing
     expect(token).toBeGreaterThan(last)
     last = token
   }
+})
+
+test.concurrent('a witness gives a member the tickets that it has missed', async (context) => {
+  const folder = await folderOfTest(context)
+  const start = await threePlaces(context)
+  const startOne = (name: string) =>
+    start(name, { dataDir: join(folder, name), witness: name === 'n3' })
+  const [n1, n2, n3] = await Promise.all(names.map(startOne))
+  const ticketAt = async (node: Node, name: string) => {
+    await using session = await node.connect()
+    return await handOver(await session.lockspace('a').acquire(name), { withinMs: 3_600_000 })
+  }
+  const redeemAt = async (node: Node, ticket: string) => {
+    await using session = await node.connect()
+    await (await redeem(session.lockspace('a'), ticket)).unlock()
+  }
+  await gathered([n1, n2], 'n1 n2')
+  const used = await ticketAt(n1, 'used')
+  await n2.close()
+  await gathered([n1], 'n1')
+  await redeemAt(n1, used)
+  const missed = await ticketAt(n1, 'missed')
+  await Promise.all([n1.close(), n3.close()])
+  const [back] = await Promise.all(['n2', 'n3'].map(startOne))
+  await gathered([back], 'n2')
+  await redeemAt(back, missed)
+  await expect(redeemAt(back, used)).rejects.toThrow(OrphanNotFoundError)
 })

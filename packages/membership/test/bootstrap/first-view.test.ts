@@ -168,7 +168,7 @@ describe('the founder', () => {
       view: {
         epoch: 1,
         lastActive: 0,
-        protocol: 2,
+        protocol: 4,
         members: [
           { node: 'a', id: 1, joined: 1, leaving: false, weight: 1 },
           {

@@ -98,7 +98,12 @@ describe.runIf(isOnDemand && Object.values(RELEASES).every(hasCommit)).each(Obje
       const lock = await cluster.lockspace('s').acquire('a')
       const late = startNode(old, 2)
       const refusal = sentence('n2', '0.3.0 or earlier')
-      await Promise.all([late.said(refusal), Promise.any(news.map(({ said }) => said(refusal)))])
+      // On a store it finds no secret to dial with, and stops at the record.
+      if (kind === 'store') {
+        const { stdout, stderr } = await late.ended
+        expect(inOneLine(stdout + stderr)).toContain('the record in the store has format 3')
+      } else
+        await Promise.all([late.said(refusal), Promise.any(news.map(({ said }) => said(refusal)))])
       expect([lock.held, (await cluster.status()).members.length]).toEqual([true, 2])
     })
 

@@ -38,7 +38,8 @@ export class RunMarker {
   constructor(lockspace: Lockspace, job: Name, { dueAt, atLeastMs, forMs }: MarkerTimes) {
     this.#lockspace = lockspace
     this.#name = markerName(job)
-    const start = Math.floor(dueAt)
+    // A wall clock that was reset may stand before 1970.
+    const start = Math.max(0, Math.floor(dueAt))
     const end = Math.min(start + Math.ceil(atLeastMs) - 1, Number.MAX_SAFE_INTEGER)
     this.#range = { start, end }
     this.#forMs = Math.min(Math.ceil(forMs), Number.MAX_SAFE_INTEGER - start)

@@ -89,3 +89,10 @@ test('with `takeOver`, a job that succeeds after its signal is done', async () =
   await one.close()
   expect(await run(other, expect.unreachable, options)).toBe(false)
 })
+
+test('a clock before 1970 still marks its job', async () => {
+  vi.setSystemTime(-5_000)
+  expect(await run(one, String, { returnEarly: true })).toBe(true)
+  await one.close()
+  expect(await run(other, expect.unreachable)).toBe(false)
+})

@@ -18,6 +18,7 @@ type Config struct {
 	// Token gives the program the rights of a user, in place of the agent's.
 	// The default is the first that is set of HOLDFAST_ACCESS_TOKEN_FILE,
 	// HOLDFAST_ACCESS_TOKEN, HOLDFAST_CLIENT_TOKEN_FILE and HOLDFAST_CLIENT_TOKEN.
+	// Those go to no other socket than that of HOLDFAST_AGENT.
 	Token string
 	// MayBlock is how long beyond 3 s the agent keeps the locks of a stopped
 	// process. The default is 10 s, and a negative value means no longer.
@@ -57,9 +58,10 @@ func (c Config) resolve() (_ Config, err error) {
 	if c.Name == "" && len(os.Args) > 0 {
 		c.Name = filepath.Base(os.Args[0])
 	}
-	// A child agent inherits the variables.
+	// A child agent inherits the variables. An agent that only the program names may be another cluster's.
+	isOfEnvironment := c.socket() != "" && c.socket() == os.Getenv("HOLDFAST_AGENT")
 	for _, variable := range []string{"HOLDFAST_ACCESS_TOKEN", "HOLDFAST_CLIENT_TOKEN"} {
-		if c.Token == "" && err == nil && c.socket() != "" {
+		if c.Token == "" && err == nil && isOfEnvironment {
 			c.Token, err = tokenIn(variable)
 		}
 	}

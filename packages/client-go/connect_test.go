@@ -34,6 +34,9 @@ func TestNoTokenIsIgnored(t *testing.T) {
 		equal(t, sent(Config{}), variable)
 	}
 	equal(t, sent(Config{Token: "in code"}), "in code")
+	other, err := Config{Agent: "/of/another/cluster"}.resolve()
+	must(t, err)
+	equal(t, other.Token, "")
 	for _, path := range []string{os.DevNull, filepath.Join(t.TempDir(), "absent")} {
 		t.Setenv("HOLDFAST_ACCESS_TOKEN_FILE", path)
 		_, err := Connect(background, nil)

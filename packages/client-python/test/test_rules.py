@@ -401,6 +401,15 @@ def test_each_token_of_the_environment_reaches_a_shared_agent(accept, monkeypatc
             pass
 
 
+def test_a_token_of_the_environment_reaches_no_other_agent(accept, monkeypatch):
+    monkeypatch.setenv("HOLDFAST_ACCESS_TOKEN", "that-of-production")
+    configure(agent=os.environ["HOLDFAST_AGENT"])
+    monkeypatch.setenv("HOLDFAST_AGENT", "/of/production")
+    block, peer = Block(), accept()
+    peer.grant()
+    assert ("token" in peer.hello, block.held.token) == (False, 1)
+
+
 @pytest.mark.parametrize(("revision", "release"), [(1, "0.2.0"), (2, "0.3.0")])
 def test_an_older_agent_is_refused(accept, revision, release):
     call = in_thread(lambda: lock("a").__enter__())

@@ -42,8 +42,9 @@ class Settings(NamedTuple):
 
     def _token_of_environment(self) -> str | None:
         variable = next(filter(os.environ.get, TOKEN_VARIABLES), None)
-        # A child agent inherits the variables.
-        if variable is None or not self.socket_path():
+        # A child agent inherits the variables. An agent that only the program names may be another cluster's.
+        path = self.socket_path()
+        if variable is None or not path or path != os.environ.get("HOLDFAST_AGENT"):
             return None
         token = os.environ[variable]
         if variable.endswith("_FILE"):

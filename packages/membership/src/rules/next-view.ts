@@ -24,7 +24,7 @@ import { nextTiming } from './agreed-timing.ts'
 import { yieldsToRecovery } from './back-off.ts'
 import { foundedAfter } from './era.ts'
 import { bringsNotes, isTimeForNotes, notesAfter } from './notes.ts'
-import { inNextProtocol, isUpgraded } from './protocol.ts'
+import { hasSessionTimeout, inNextProtocol, isUpgraded } from './protocol.ts'
 import type { State } from './state.ts'
 import type { PendingJoin } from './state-parts.ts'
 
@@ -75,12 +75,18 @@ export function nextView(state: State, base: View, change: Change): View | undef
   }
   const ordered = mayChangeVoters ? applyCommands(state, base, plain, reasons) : plain
   const view = withFormerVoters(base, inNextProtocol(state, ordered, mayChangeVoters, reasons))
-  if (!isSameElectorate(base, view)) reasons.push('voters changed')
+  addChanges(base, view, reasons)
   if (reasons.length === 0 && bringsNotes(view) && isTimeForNotes(state, base))
     reasons.push('notes')
   if (isActive) addNewcomers(base, reasons)
   if (reasons.length === 0) return undefined
   return { ...view, reason: reasons.join('; ').slice(0, REASON_LENGTH_MAX) }
+}
+
+function addChanges(base: View, view: View, reasons: string[]): void {
+  if (!isSameElectorate(base, view)) reasons.push('voters changed')
+  // Otherwise the next restart would wait for it.
+  if (hasSessionTimeout(base) && !hasSessionTimeout(view)) reasons.push('session timeout ended')
 }
 
 function withFormerVoters(base: View, next: View): View {

@@ -24,6 +24,7 @@ it('the status has the members as the view has them, and as this node hears them
     role: 'follower',
     lateness: 0,
     isDiskHung: false,
+    awaitsInit: false,
     members: [
       {
         ...seat,

@@ -87,7 +87,7 @@ export const EXEMPTIONS = {
   ),
   /** The `redeem` of a ticket that is an orphan, or a query of web locks during a long recovery. */
   'needed-each-node': when<Faults & { hadFailure: boolean }>(
-    'An orphan lives in the memory of one node, and dies with it',
+    'A query gives up on a recovery that failures prolong',
     ({ mayLose, hadFailure }) => mayLose !== 'nothing' && hadFailure,
   ),
   'only-node-away': when<Faults & { triedAddresses: number }>(
@@ -149,10 +149,6 @@ export const EXEMPTIONS = {
     'Two writers share a resource',
     ({ hadSeveralWriters }) => hadSeveralWriters,
   ),
-  'ended-in-move': when<{ hasEndedInMove: boolean; isKilled: boolean }>(
-    'There may be no orphan, or one in the mode from before the last conversion',
-    ({ hasEndedInMove, isKilled }) => hasEndedInMove && isKilled,
-  ),
   'nameless-orphan': when<{ hasEndedInMove: boolean }>(
     'may show the orphan without the name of its program',
     ({ hasEndedInMove }) => hasEndedInMove,
@@ -168,7 +164,7 @@ export const EXEMPTIONS = {
     ({ conflicts }) => !conflicts,
   ),
   'orphaning-unanswered': when<{ unanswered: number }>(
-    'The call succeeds, but there may be no orphan',
+    'a lock that was not persistent may leave no orphan',
     ({ unanswered }) => unanswered > 0,
   ),
   'dial-in-turn': when<{ mustOutlastOutage(): boolean; wasTried: boolean }>(

@@ -108,7 +108,7 @@ function isRecovered(node: WorldNode): boolean {
   const { state, machine } = node
   if (state !== 'running' || machine === undefined || machine.stopped) return false
   const { recovery, membership } = machine
-  if (recovery.isBusy() || recovery.describe() !== undefined) return false
+  if (!machine.isSynced || recovery.isBusy() || recovery.describe() !== undefined) return false
   return membership.mayContinue(node.localNow())
 }
 

@@ -26,10 +26,10 @@ import { crowdSemaphore, type Job, jobs, overstayer } from './jobs.ts'
 import { lateCallbacks } from './late-callbacks.ts'
 import { leader } from './leader-job.ts'
 import { convertThenRelease, pruner } from './overlapping-jobs.ts'
+import { createPersistentJob } from './persistent-jobs.ts'
 import { type Clock, Process } from './process.ts'
 import { connectTo, type Fate, Program, type ProgramSetup } from './program.ts'
 import { ProgramChecker } from './program-checker.ts'
-import { createPersistentJob } from './persistent-jobs.ts'
 import { cached, orphanAdopter, rareJobs } from './rare-jobs.ts'
 import { loadConnectionThread } from './replace-system.ts'
 import { withOwnNode } from './replicas.ts'
@@ -119,11 +119,6 @@ async function assertOrphans(
     if (name.endsWith(` of ${program?.name}`) || isExempt('nameless-orphan', { hasEndedInMove }))
       missing.delete(name)
   }
-  for (const name of missing) {
-    const { observed, isKilled } = expectedOrphans.get(name) as Process
-    if (isExempt('ended-in-move', { hasEndedInMove: observed.isMoving, isKilled }))
-      missing.delete(name)
-  }
   if (missing.size === 0) return
   throw new Violation('programs', `the orphans ${[...missing]} or their programs are unknown`)
 }
@@ -211,7 +206,8 @@ function drawJobs({ simulation, options }: World, random: Random): readonly Job[
     const backlog = createBacklogJob()
     return reservationJobs.flatMap((job) => [job, backlog, backlog]).concat(persistent)
   }
-  if (options.reservations) return [...reservationJobs, ...reservationJobs, ...ticketJobs, persistent, persistent]
+  if (options.reservations)
+    return [...reservationJobs, ...reservationJobs, ...ticketJobs, persistent, persistent]
   if (options.hasAccessFile) return jobs.flatMap((job) => [job, teamMember, teamMember])
   if (options.schedule === 'cached-locks') return [cached]
   if (options.schedule === 'late-callbacks') return [lateCallbacks]

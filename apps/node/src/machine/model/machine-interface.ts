@@ -29,6 +29,8 @@ export interface NodeMachine extends Machine<NodeInput, NodeOutput> {
   readonly engine: LockEngine
   readonly recovery: Recovery
   readonly sessionCount: number
+  /** False until the node has the cluster's reservations. If it must read them, recovery begins only then. */
+  readonly isSynced: boolean
   /** How many tickets, markers and persistent locks the cluster has. */
   readonly reservationCount: number
   /** The longest time since any session's last call, in ms. */

@@ -93,11 +93,7 @@ const alone = inRounds({
       }
       endEarly(stage, node, endings, () =>
         stage.when(
-          // Recovery begins only when the node has read its reservations, and each orphan has one.
-          () =>
-            node.machine?.view !== undefined &&
-            (saved === 0 || node.machine.reservationCount > 0) &&
-            node.machine.recovery.describe() === undefined,
+          () => node.machine?.isSynced === true && node.machine.recovery.describe() === undefined,
           () => {
             world.abandoned.delete(node.name)
             const left = node.machine?.engine.held().length ?? 0

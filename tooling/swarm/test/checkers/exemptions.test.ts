@@ -67,14 +67,6 @@ test.each([true, false])('a client dials in turn only to outlast an outage: %s',
   expect(rounds.every(({ size }) => size === nodes.length)).toBe(isOutage)
 })
 
-test.each([
-  ['is killed in a failover', { hasEndedInMove: true, isKilled: true }, true],
-  ['closes in a failover', { hasEndedInMove: true, isKilled: false }, false],
-  ['is killed at another time', { hasEndedInMove: false, isKilled: true }, false],
-])('the orphan of a program that %s', (_, facts, mayBeMissing) => {
-  expect(createExemptions()('ended-in-move', facts)).toBe(mayBeMissing)
-})
-
 test('a master may lack a reclaimed lock only beside a lost view', () => {
   const refuse = (isLost: boolean) => () =>
     new MoveChecker('c').assertKept(

@@ -6,9 +6,8 @@
  * is one line, so only the last line can be torn. A new log replaces the file by a rename.
  */
 import { createHash } from 'node:crypto'
-import { type FileHandle, rename } from 'node:fs/promises'
+import { type FileHandle, open, rename } from 'node:fs/promises'
 import { join } from 'node:path'
-import { openWithRetry } from '@holdfast/driver/internal'
 import type { StoredLog } from '../machine/index.ts'
 
 const NAME = 'reservations'
@@ -17,7 +16,6 @@ const SUM_LENGTH = 16
 
 export class LogFile {
   readonly #directory: string
-  readonly #closing = new AbortController()
   /** The open file, and its content. Absent before the first write, and after a failed one. */
   #open: { readonly handle: FileHandle; log: StoredLog } | undefined
   #tail: Promise<unknown> = Promise.resolve()
@@ -47,12 +45,11 @@ export class LogFile {
   }
 
   async #write(log: StoredLog): Promise<void> {
-    this.#closing.signal.throwIfAborted()
-    const open = this.#open
-    if (open?.log.batches !== log.batches) return await this.#replace(log)
-    await open.handle.appendFile(lineOf(log.batches.slice(open.log.length, log.length)))
-    await open.handle.datasync()
-    open.log = log
+    const file = this.#open
+    if (file?.log.batches !== log.batches) return await this.#replace(log)
+    await file.handle.appendFile(lineOf(log.batches.slice(file.log.length, log.length)))
+    await file.handle.datasync()
+    file.log = log
   }
 
   async #replace(log: StoredLog): Promise<void> {
@@ -75,7 +72,7 @@ export class LogFile {
   }
 
   #openFile(name: string, flags: string): Promise<FileHandle> {
-    return openWithRetry(join(this.#directory, name), flags, this.#closing.signal)
+    return open(join(this.#directory, name), flags, 0o600)
   }
 
   async #closeFile(): Promise<void> {
@@ -86,7 +83,6 @@ export class LogFile {
 
   /** Waits for the write that is under way. */
   async close(): Promise<void> {
-    this.#closing.abort()
     await this.#tail
     await this.#closeFile()
   }

@@ -172,6 +172,7 @@ export interface Work {
   stop(): Promise<unknown>
 }
 
+/** See `Work`. */
 export function workOf(cluster: Cluster): Work {
   return ConnectedCluster.workOf(cluster)
 }

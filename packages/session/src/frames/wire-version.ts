@@ -8,6 +8,7 @@ import { olderPeer } from '@holdfast/primitives/internal'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import { offerIn } from '../model/offer.ts'
 
+/** The newest version of the session wire that this release speaks. */
 export const VERSION = 8
 /** That of 0.4.0. */
 const VERSION_MIN = 7

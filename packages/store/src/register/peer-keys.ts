@@ -11,31 +11,7 @@ import {
 } from 'node:crypto'
 import { once, setMaxListeners } from 'node:events'
 import type { RegisterCore } from '@holdfast/membership/internal'
-
-/** The credentials of the connections from one node to another. */
-export interface PairCredentials {
-  /** The dialer's public key, which it presents. Absent for the shared secret of 0.4.0. */
-  readonly publicKey?: string | undefined
-  readonly token: string
-  /** The pre-shared key of TLS. */
-  readonly sharedKey: string
-  /** Aborts when the connections must end. */
-  readonly revoked?: AbortSignal | undefined
-}
-
-/** The option `peerKeys` of a socket transport, which documents the methods. */
-export interface PeerKeys {
-  forDial(target: { readonly address: string; readonly node?: string }): Promise<PairCredentials>
-  forListener(publicKey: string | undefined): PairCredentials | undefined
-  refusalOf(credentials: PairCredentials): Promise<string | undefined>
-  explain(failure: string): string | undefined
-}
-
-/** A slow store must not use up the time of a dial. The read continues, and serves the next one. */
-const WAIT_MS = 150
-
-const UNLISTED = 'the store of this member does not list the key of the dialer'
-const UNCHECKED = 'this member has yet to read the key of the dialer from its store'
+import type { PairCredentials, PeerKeys } from './pair-credentials.ts'
 
 export interface KeyPair {
   readonly publicKey: string

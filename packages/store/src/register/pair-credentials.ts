@@ -18,9 +18,3 @@ export interface PeerKeys {
   refusalOf(credentials: PairCredentials): Promise<string | undefined>
   explain(failure: string): string | undefined
 }
-
-/** A slow store must not use up the time of a dial. The read continues, and serves the next one. */
-const WAIT_MS = 150
-
-const UNLISTED = 'the store of this member does not list the key of the dialer'
-const UNCHECKED = 'this member has yet to read the key of the dialer from its store'

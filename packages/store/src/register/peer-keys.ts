@@ -13,6 +13,12 @@ import { once, setMaxListeners } from 'node:events'
 import type { RegisterCore } from '@holdfast/membership/internal'
 import type { PairCredentials, PeerKeys } from './pair-credentials.ts'
 
+/** A slow store must not use up the time of a dial. The read continues, and serves the next one. */
+const WAIT_MS = 150
+
+const UNLISTED = 'the store of this member does not list the key of the dialer'
+const UNCHECKED = 'this member has yet to read the key of the dialer from its store'
+
 export interface KeyPair {
   readonly publicKey: string
   readonly privateKey: KeyObject

@@ -42,7 +42,7 @@ class Settings(NamedTuple):
 
     def _token_of_environment(self) -> str | None:
         variable = next(filter(os.environ.get, TOKEN_VARIABLES), None)
-        # A child agent inherits the variables. An agent that only the program names may be another cluster's.
+        # A child agent inherits the variables. One that only the code names may be a stranger.
         path = self.socket_path()
         if variable is None or not path or path != os.environ.get("HOLDFAST_AGENT"):
             return None

@@ -93,6 +93,8 @@ export interface GrantFact {
   readonly belief: Belief
   /** The mode before the conversion; `undefined` for a new lock. */
   readonly before: LockMode | undefined
+  /** The mode before a demotion, after which `before` is NL. */
+  readonly demotedFrom?: LockMode | undefined
   readonly token: bigint | undefined
   /**
    * The fencing token of the last use that the client may make of the grant. Only a kept lock has more than one

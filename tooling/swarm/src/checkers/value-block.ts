@@ -215,12 +215,7 @@ class Values {
       if (other !== belief && conflict(other, belief)) value.outdated.add(other)
     }
     if (belief.mode !== undefined) value.locks.add(belief)
-    if (value.writing === belief) {
-      const { before = 'NL' } = fact
-      if (belief.mode !== undefined && !conversionWrites(before, belief.mode)) notWritten(value)
-      value.writing = undefined
-      value.choice = undefined
-    }
+    if (value.writing === belief) settleWrite(value, fact)
     this.arrived(belief)
     if (mayShareValue(belief)) value.shared = true
     if (value.numbers.era !== this.#era) value.numbers = numbersOf(this.#era)
@@ -233,6 +228,16 @@ class Values {
       this.#isExempt,
     )
   }
+}
+
+/** The modes of a granted conversion decide whether it has written. */
+function settleWrite(value: ValueOfResource, { belief, before, demotedFrom }: GrantFact): void {
+  const from = demotedFrom ?? before ?? 'NL'
+  if (belief.mode !== undefined && !conversionWrites(from, belief.mode)) notWritten(value)
+  // A conversion that is repeated after a failover says `demoted` even if it was not, and has written.
+  else if (demotedFrom !== undefined) eitherWay(value)
+  value.writing = undefined
+  value.choice = undefined
 }
 
 /** A stalled client reports a loss late. Its lock may be gone as soon as its lease has expired. */

@@ -218,6 +218,7 @@ export class ClientLockTable {
 
   granted(lock: ClientLock, pending: PendingCall, event: Completion): void {
     const { tell, now } = this.#setup
+    const demotedFrom = event.demoted === true ? lock.granted : undefined
     const before = event.demoted === true ? 'NL' : lock.granted
     lock.granted = event.mode
     lock.range = event.range
@@ -232,6 +233,7 @@ export class ClientLockTable {
       calledAt: pending.calledAt,
       belief: lock.belief,
       before,
+      demotedFrom,
       token: event.token,
       lastToken: lastTokenOf(pending, event),
       value: event.value,

@@ -13,7 +13,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'log-on-one-voter',
-    seed: 11,
+    seed: 59,
     file: `${log}/writer.ts`,
     find: '.filter(isOnQuorum)',
     replace: '',
@@ -39,7 +39,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'former-voters-not-asked',
-    seed: 11,
+    seed: 37,
     file: `${log}/reader.ts`,
     find: 'epoch >= newest',
     replace: 'false',

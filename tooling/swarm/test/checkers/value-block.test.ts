@@ -52,6 +52,20 @@ describe('value-block', () => {
     expect(read).toThrow(/value 0101 as valid instead of value 0102/)
   })
 
+  test('a conversion that says `demoted` may have written, but only where its modes write', () => {
+    const readAfter = (granted: LockMode, read: number) => () => {
+      const checker = writtenOnce()
+      const writer = belief('writer')
+      checker.onGrant?.(grant(writer, 'PW'))
+      checker.onWrite?.({ belief: writer, write: { bytes: bytes(2) }, depends: 'on the mode' })
+      const demoted = { before: 'NL', demotedFrom: 'PW', value: valid(read) } as const
+      checker.onGrant?.(grant(writer, granted, demoted))
+    }
+    expect(readAfter('PR', 2)).not.toThrow()
+    expect(readAfter('PR', 1)).not.toThrow()
+    expect(readAfter('EX', 2)).toThrow(/value 0102 as valid instead of value 0101/)
+  })
+
   test('a value that nobody wrote is a violation in every mode', () => {
     const read = () => writtenOnce().onGrant?.(grant(belief('reader'), 'CR', { value: valid(9) }))
     expect(read).toThrow(/nobody wrote/)

@@ -87,10 +87,17 @@ async function evictWithoutDescriptors(nodes: MemoryNodes, expect: ExpectStatic)
   await cluster.ready()
   await expect.poll(() => membersAt(n2)).toEqual(names)
   system.isExhausted = true
-  nodes.cutOff('n1')
-  await expect.poll(() => membersAt(n2)).toEqual(['n2', 'n3'])
-  nodes.cutOff(undefined)
-  await expect.poll(() => n1.status().catch(String)).toMatch(/n1 cannot start again.*EMFILE/)
+  const hasFailed = async () =>
+    /n1 cannot start again.*EMFILE/.test(await n1.status().then(() => '', String))
+  // A stall of this process may have restarted n1 just before. That start was no member yet, so it only joins.
+  while (!(await hasFailed())) {
+    nodes.cutOff('n1')
+    await expect.poll(() => membersAt(n2)).toEqual(['n2', 'n3'])
+    nodes.cutOff(undefined)
+    await expect
+      .poll(async () => (await hasFailed()) || (await membersAt(n2)).includes('n1'))
+      .toBe(true)
+  }
   return { n1, cluster, kinds, system }
 }
 

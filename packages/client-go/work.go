@@ -35,8 +35,6 @@ type RunOnceOptions struct {
 	DueAt time.Time
 	// TakeOver makes the others wait. One starts the job again if it fails or its program dies.
 	TakeOver bool
-	// Deprecated: Every run leaves a marker.
-	LeaveMark bool
 	// ReturnEarly returns with the end of the job, not after AtLeast.
 	ReturnEarly bool
 }

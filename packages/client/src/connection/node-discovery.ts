@@ -4,14 +4,14 @@
  */
 import type { NodeStatus } from '@holdfast/session/internal'
 import { readLoopbackToken } from '@holdfast/transport-ws/internal'
-import { CallRefusedError } from '../base/errors.ts'
-import { warnOfFallback } from '../base/fallback-warning.ts'
 import { isLocalAddress } from './addresses.ts'
 import { type DialOptions, type DialReport, shuffled } from './dial.ts'
 import { addressFor, isSameEndpoint, loopbackOfSocket, textOfAddress } from './member-addresses.ts'
 
 /** How many other nodes a program knows at most. */
 const OTHERS_MAX = 4
+/** Such a node may have an old view, or none. */
+const WITHOUT_LEASE: readonly NodeStatus['state'][] = ['joining', 'frozen']
 
 /** Further addresses of the cluster. */
 export interface OtherNodes {
@@ -22,21 +22,11 @@ export interface OtherNodes {
    */
   readonly tokens: ReadonlyMap<string, string>
   /**
-   * Drops nodes that are no longer members, and adds new ones, without dialing them.
+   * Drops nodes that are no longer members, and adds new ones, without dialing them. After the first call
+   * with `isForLocks`, the default, it warns when there is no other node.
    */
-  learn(status: NodeStatus, signal: AbortSignal): Promise<void>
-}
-
-/** Asks a session's node for the others. If the session ends first, the next one asks again. */
-export async function discover(
-  session: { status(): Promise<NodeStatus> },
-  others: OtherNodes,
-  signal: AbortSignal,
-): Promise<void> {
-  const status = await session.status().catch((error: unknown) => {
-    if (CallRefusedError.is(error) && others.tokens.size === 0) warnOfFallback('discovery', error)
-  })
-  if (status) await others.learn(status, signal)
+  learn(status: NodeStatus, signal: AbortSignal, isForLocks?: boolean): Promise<void>
+  isOutdatedBy(status: NodeStatus): boolean
 }
 
 interface Discovery extends OtherNodes {
@@ -51,6 +41,7 @@ export function createOtherNodes(given: string, options: DialOptions): Discovery
   let isDirect = false
   let lastStatus: NodeStatus | undefined
   let hasWarned = false
+  let hasLocks = false
   const byPort: OthersIn = (status, known) => otherAddresses(given, status, known)
   const othersIn = given.startsWith('unix:') ? behindSocket(given, () => isDirect) : byPort
   const usable = (): string[] => [...tokens.keys()].filter((one) => hasAnswered.get(one) !== false)
@@ -58,22 +49,28 @@ export function createOtherNodes(given: string, options: DialOptions): Discovery
     const token = options.token ?? (await readLoopbackToken(address).catch(() => undefined))
     if (token !== undefined) tokens.set(address, typeof token === 'string' ? token : '')
   }
+  const keepOnly = (chosen: readonly string[]): void => {
+    for (const known of [tokens, hasAnswered])
+      for (const address of known.keys()) if (!chosen.includes(address)) known.delete(address)
+  }
   const warnIfAlone = (): void => {
-    if (hasWarned || usable().length > 0 || !lastStatus || !isOneOfSeveral(given, lastStatus))
-      return
+    if (hasWarned || !hasLocks || usable().length > 0) return
+    if (!lastStatus || !isOneOfSeveral(given, lastStatus)) return
     hasWarned = true
     process.emitWarning(noFailoverWarning(lastStatus.node), 'HoldfastOneNodeWarning')
   }
   return {
     tokens,
-    async learn(status, signal) {
+    isOutdatedBy: ({ epoch }) => lastStatus !== undefined && epoch > lastStatus.epoch,
+    async learn(status, signal, isForLocks = true) {
+      hasLocks ||= isForLocks
+      if (tokens.size > 0 && WITHOUT_LEASE.includes(status.state)) return
       const others = othersIn(status, [...tokens.keys()])
       const kept = usable().filter((one) => others.includes(one))
       // Otherwise all programs of a large cluster would keep their standby connections at its first member.
       const candidates = others.length > OTHERS_MAX ? shuffled(others) : others
       const chosen = [...new Set([...kept, ...candidates])].slice(0, OTHERS_MAX)
-      for (const known of [tokens, hasAnswered])
-        for (const address of known.keys()) if (!chosen.includes(address)) known.delete(address)
+      keepOnly(chosen)
       await Promise.all(chosen.map(note))
       lastStatus = status
       if (!signal.aborted) warnIfAlone()

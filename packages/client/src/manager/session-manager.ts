@@ -4,6 +4,7 @@ import {
   clientLimits,
   type Lane,
   type Member,
+  type NodeStatus,
   type Noted,
   type Pending,
   ProgramMachine,
@@ -13,17 +14,23 @@ import {
   type SessionEnd,
   type SessionPort,
 } from '@holdfast/session/internal'
-import { clearTimeout, queueMicrotask, setImmediate, setTimeout } from '@holdfast/transport/timers'
+import {
+  clearTimeout,
+  delay,
+  queueMicrotask,
+  setImmediate,
+  setTimeout,
+} from '@holdfast/transport/timers'
 import { CallWatcher } from '../base/call-watcher.ts'
 import { runAll, warnOfCallback } from '../base/callbacks.ts'
-import { type ConnectError, SessionClosedError } from '../base/errors.ts'
+import { CallRefusedError, type ConnectError, SessionClosedError } from '../base/errors.ts'
+import { warnOfFallback } from '../base/fallback-warning.ts'
 import { type SessionClock, systemClock } from '../base/guarded-clock.ts'
 import { isNoNodeUp } from '../base/retry.ts'
 import { abortable, createAlarm } from '../base/waiting.ts'
 import type { DialBranch } from '../connection/direct.ts'
 import type { DialNext } from '../connection/driver.ts'
 import type { Keepalive } from '../connection/keepalive-contract.ts'
-import { discover } from '../connection/node-discovery.ts'
 import { KeptLocks } from '../lock/kept-locks.ts'
 import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
 import { RunningTasks } from '../session/running-tasks.ts'
@@ -36,6 +43,8 @@ export type Callbacks<Event> = Map<unknown, (event: Event) => unknown>
 
 /** The interval of node discovery. */
 const LEARN_MS = 30_000
+/** How long `connect` waits for the first discovery. */
+const FIRST_LEARN_MS = 1_000
 /**
  * How many calls begin or fail in one turn of the event loop, so that a burst leaves time for pongs. Their answers must fit
  * into the socket's receive buffer: after a long loop, one read has to reach the pongs behind them (C8).
@@ -92,6 +101,7 @@ export class SessionManager implements SessionHost {
   #nextReview: PromiseWithResolvers<void> | undefined
   #dialing: Promise<void> | undefined
   #learnTimer: NodeJS.Timeout | undefined
+  #learning: Promise<void> | undefined
   #keepalive: Keepalive | undefined
   #calls = 0
   /** When `keepAlive` first ran in this turn of the event loop. */
@@ -142,11 +152,17 @@ export class SessionManager implements SessionHost {
 
   async openFirst(signal: AbortSignal | undefined): Promise<void> {
     signal?.throwIfAborted()
-    await this.any(signal).catch((error: unknown) => {
+    try {
+      await this.any(signal)
+      if (this.#options.others === undefined) return
+      // The node may die right after `connect`.
+      const late = delay(FIRST_LEARN_MS, undefined, { ref: false })
+      await abortable(Promise.race([this.#learning, late]), signal)
+    } catch (error) {
       // A session that opens after the abort must be closed.
       void this.close()
       throw error
-    })
+    }
   }
 
   /** A session for queries. It may be on a node that cannot grant, if no other node can. */
@@ -358,7 +374,7 @@ export class SessionManager implements SessionHost {
     // The machine handles a session that ends before it opens.
     session
       .begin()
-      .then(() => (target ? undefined : this.#learnIfRefused(session)))
+      .then(() => (target ? undefined : this.learn(session)))
       .catch(() => undefined)
   }
 
@@ -384,20 +400,29 @@ export class SessionManager implements SessionHost {
     this.step(() => this.machine.onPrepared(session.machine))
   }
 
-  /** A member whose lease runs out gives a new session none. A program with one address needs the others then. */
-  async #learnIfRefused(session: Session): Promise<void> {
-    if (this.#options.others === undefined || session.canGrant) return
-    const { state, active } = await session.status()
-    if (state === 'member' && active && !session.canGrant) await this.learn(session)
-  }
-
-  /** Node discovery: a program with one address periodically asks its node for the others. */
-  async learn(session: Session): Promise<void> {
+  /** Node discovery: a program with one address asks for the others at each new node, and periodically. */
+  learn(session: Session, isForLocks = false): Promise<void> {
     const { others } = this.#options
-    if (others === undefined || !this.reconnect || this.#closing.signal.aborted) return
+    if (others === undefined || !this.reconnect || this.#closing.signal.aborted)
+      return Promise.resolve()
     clearTimeout(this.#learnTimer)
     this.#learnTimer = setTimeout(() => this.present && this.learn(this.present), LEARN_MS).unref()
-    await discover(session, others, this.#closing.signal)
+    // If the session ends first, the next one asks again.
+    this.#learning = session.status().then(
+      (status) => others.learn(status, this.#closing.signal, isForLocks),
+      (error: unknown) => {
+        if (isForLocks && CallRefusedError.is(error) && others.tokens.size === 0)
+          warnOfFallback('discovery', error)
+      },
+    )
+    return this.#learning
+  }
+
+  /** A program that watches the status learns of a new member at once. */
+  onStatus(status: NodeStatus): void {
+    const { others } = this.#options
+    if (this.reconnect && others?.isOutdatedBy(status))
+      void others.learn(status, this.#closing.signal, false)
   }
 
   onNodeLeaving(session: Session, forMs: Millis): void {

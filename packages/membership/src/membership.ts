@@ -81,6 +81,13 @@ export interface Membership extends Machine<MembershipInput, MembershipOutput> {
   status(now: Instant): MembershipStatus
   /** Access to the items in the store's record. `undefined` without a store, and before the first input. */
   attachment?(): AttachmentPort | undefined
+  /** No extended session lease of this member may run past this instant. Infinity with voters. */
+  extensionLimit(): Instant
+  /**
+   * While `mayTakeOver` is true: when the extended session leases of a former member end, if this process had a view
+   * without it at `goneAt`. Infinity if membership knows no bound.
+   */
+  extensionsEndAt(goneAt: Instant): Instant
 }
 
 /** More rounds of loopback messages than this for one input mean that two handlers are in an endless loop. */
@@ -160,6 +167,16 @@ class MembershipMachine implements Membership {
 
   attachment(): AttachmentPort | undefined {
     return this.#state?.agreement.attachment?.(this.#state)
+  }
+
+  extensionLimit(): Instant {
+    const [state, view] = [this.#state, this.view]
+    return (view && state?.agreement.extensionLimit?.(state, view)) ?? Infinity
+  }
+
+  extensionsEndAt(goneAt: Instant): Instant {
+    const [state, view] = [this.#state, this.view]
+    return (view && state?.agreement.extensionsEndAt?.(state, view, goneAt)) ?? Infinity
   }
 }
 

@@ -8,7 +8,7 @@ function pendingOf(ids: readonly string[]): PendingEntries {
   const pending = new PendingEntries()
   for (const [route, id] of ids.entries())
     pending.add({ id, route, node: 'n3', waitMs: 7_000, program: { name: 'billing', user: id } })
-  pending.run(1, 0)
+  pending.run(1, 0, () => Infinity)
   return pending
 }
 

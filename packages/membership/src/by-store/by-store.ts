@@ -33,7 +33,13 @@ import { onTableResponse, timeOutTableRequest } from './attachment/table-respons
 import { forgetCluster } from './bootstrap.ts'
 import { onExit, onPeerExited } from './dead-processes.ts'
 import { fitsConfirmation, watchFailover } from './failover.ts'
-import { awaitGhosts, grantsToGhosts, noteInstalled, watchGhosts } from './ghosts.ts'
+import {
+  awaitGhosts,
+  extensionsEndAt,
+  grantsToGhosts,
+  noteInstalled,
+  watchGhosts,
+} from './ghosts.ts'
 import { chooseLeader, hasOwnStore, noteStoreOf, successionOrder } from './leader-choice.ts'
 import {
   ageWrites,
@@ -41,6 +47,7 @@ import {
   isSupporter,
   learnWriteAge,
   shortenOutage,
+  shortLimit,
   supportWithAge,
 } from './outage.ts'
 import { plan, propose } from './plan.ts'
@@ -60,6 +67,7 @@ export function startByStore(options: MembershipOptions, now: Instant): StoreSta
       open: undefined,
       askedAt: now,
       lastTookMs: 0,
+      troubledAt: Number.NEGATIVE_INFINITY,
       notBefore: now,
       found: undefined,
       failure: undefined,
@@ -84,7 +92,7 @@ export function startByStore(options: MembershipOptions, now: Instant): StoreSta
       reports: new Map(),
       warning: undefined,
     },
-    outage: { writtenAt: undefined, ceiling: now },
+    outage: { writtenAt: undefined, ceiling: now, grantedAt: new Map(), allGrantedAt: now },
     succession: {
       withoutStore: new Set<NodeName>(),
       outnumbered: undefined,
@@ -92,6 +100,8 @@ export function startByStore(options: MembershipOptions, now: Instant): StoreSta
     },
     ghosts: {
       grantedUntil: new Map(),
+      evictedAt: now,
+      halfMovedAt: undefined,
       active: { epoch: 0, since: now },
       writeDueAt: undefined,
       reportedAt: Number.NEGATIVE_INFINITY,
@@ -118,6 +128,8 @@ const byStore: Agreement<StoreState> = {
   screen,
   status: storeStatus,
   attachment: attachmentPort,
+  extensionLimit: shortLimit,
+  extensionsEndAt,
   plan,
   votersAfter: () => [],
   propose,
@@ -167,7 +179,7 @@ function adopt(state: StoreState, before: View | undefined, view: View): void {
   const { succession, register } = state
   state.lease.onInstall(true, view.timing)
   shortenOutage(state, view)
-  watchGhosts(state, view)
+  watchGhosts(state, before, view)
   adoptTimeline(state, view)
   reportView(state, view)
   register.proposal = undefined

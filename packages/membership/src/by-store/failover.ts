@@ -23,11 +23,12 @@
  *
  * 1. L never becomes active, so nobody takes over in it. The writer has not installed L, so L either fails
  *    its install barrier or lists the writer as an evicted member whose lease may still run (ghost). The
- *    quick wait for ghosts needs half of V's members in L, but more than half have confirmed. The slow wait,
- *    like a joining node's takeover, ends with a write after the ghost's outage time or death (`ghosts.ts`).
- *    But the writer lives, its outage time is still running, and the old timeline has stopped.
+ *    quick wait for ghosts needs half of V's members in L, but more than half have confirmed. The short and
+ *    the slow wait, like a joining node's takeover, end with a write after the ghost's ceiling or death
+ *    (`ghosts.ts`). Only a write on the old timeline could raise a ceiling that they have waited out. But the writer
+ *    lives, its ceiling is still ahead (`mayFailOver`), and the old timeline has stopped.
  * 2. So only unconfirmed members of V can have work in L. They become ghosts. Their leases may have been
- *    granted in L, so the quick wait does not apply to them.
+ *    granted in L, so neither the quick nor the short wait applies to them.
  * 3. The new epoch is above L's, so L's members learn of their eviction from any message, and new tokens
  *    exceed theirs.
  * 4. A member confirms one timeline per view, so a second failover cannot give V a second successor.

@@ -5,16 +5,33 @@
  * from `b` and `c`, and evicts both through the store. They keep renewing each other's leases, so if `a`
  * waited only for its own grants, both sides would grant locks.
  *
- * Each member computes the wait itself, in one of two ways:
+ * Each member computes the wait itself, in one of three ways:
  *
  * - Quick, if at least half of the members of each earlier view remain. A ghost's lease needs a majority of
  *   such a view, so one of its grantors has installed this view, and reports its last grant.
+ * - Short, for a minority: the short outage time has passed since this member installed the eviction.
  * - Slow, in any case: the ghost's outage time has passed since any process saw its eviction (`outage.ts`).
  *
- * A provably dead ghost needs neither (`dead-processes.ts`).
+ * A provably dead ghost needs none of them (`dead-processes.ts`).
  *
  * "Earlier views" are those from `lastActive` on. An older lease expires within one lease duration after
  * `lastActive` became active (the "full wait").
+ *
+ * Why the short wait is safe. A ghost's ceiling is one short outage time after a write, or after a heartbeat that
+ * all members of its view have granted (`outage.ts`). Both came before this member's wait began:
+ *
+ * 1. The write had a view with the ghost, so it preceded the eviction.
+ * 2. In a view that had this member, the heartbeat needed its grant, which it gave before it installed the eviction.
+ *    The ghost excuses only a member that has left or died, and only before its own ceiling. A member that ends
+ *    the wait has done neither, and by then that ceiling has passed.
+ * 3. An earlier view may lack this member, if it has just joined. Then it also counts from when it saw that half of
+ *    that view had installed a later one. The heartbeat needed a majority, and so a grant from one of them.
+ * 4. The ghost installed `lastActive` before that view became active, so it sent no later heartbeat in an older view.
+ *    And it cut its ceiling to that view's short outage time then.
+ *
+ * `shortMs` is the longest short outage time of the earlier views, so the setting may change at any time. It is
+ * absent if a member of 0.4.0, which has no such rule, was in one of them. Nor does the proof cover views that a
+ * failover has lost, so an unconfirmed ghost gets the slow wait.
  */
 import type { Instant } from '@holdfast/primitives'
 import { deathOf } from '../model/journal.ts'
@@ -38,8 +55,10 @@ import { outwaitMs } from './outage.ts'
 import { evictionOf, noteEvent, pruneEvents, timeOf } from './shared-waits.ts'
 import { type StoreState, storeParametersOf } from './store-state.ts'
 /** Call this with each view that this process learns. */
-export function watchGhosts(state: StoreState, view: View): void {
+export function watchGhosts(state: StoreState, before: View | undefined, view: View): void {
   const { ghosts, now } = state
+  const isFresh = ({ epoch = view.epoch }: Ghost): boolean => epoch > (before?.epoch ?? 0)
+  if (view.ghosts.some(isFresh)) ghosts.evictedAt = now
   for (const ghost of view.ghosts) noteEvent(state, evictionOf(ghost))
   pruneEvents(state)
   ghosts.grantedUntil.clear()
@@ -74,6 +93,8 @@ export function noteInstalled(
   const { activation } = state.waits
   if (activation === undefined || activation.installed.has(processKey(from))) return
   activation.installed.add(processKey(from))
+  const members = view.members.filter((one) => activation.installed.has(processKey(one)))
+  if (keepsHalf({ ...view, members })) state.ghosts.halfMovedAt ??= state.now
   const { grantedUntil } = state.ghosts
   for (const ghost of view.ghosts) {
     const until = state.now + waitOutMs(view, outstandingFor(outstanding, ghost))
@@ -102,7 +123,8 @@ function stopsAt(state: StoreState, view: View, ghost: Ghost): Instant {
   const promiseMs = leaseWaitMs(view)
   // The process has exited, but its clients and other members may still rely on leases that it granted.
   if (ghost.isReplaced === true) return ghost.isOver === true ? seen : seen + promiseMs
-  const outwaited = seen + outwaitMs(view, storeParametersOf(view).longestMs)
+  const shortAt = ghost.isUnconfirmed ? Number.POSITIVE_INFINITY : shortWaitEndsAt(state, view)
+  const outwaited = Math.min(shortAt, seen + outwaitMs(view, storeParametersOf(view).longestMs))
   const deadAt = untilWritten(state, view, timeOf(state, deathOf(ghost)))
   const proven = Math.max(deadAt, harmlessAt(state, view, ghost))
   const slow = Math.min(untilWritten(state, view, outwaited), proven)
@@ -110,6 +132,24 @@ function stopsAt(state: StoreState, view: View, ghost: Ghost): Instant {
   if (!keepsHalf(view)) return slow
   const fullWait = active.since + promiseMs
   return Math.min(slow, Math.max(fullWait, grantedUntil.get(processKey(ghost)) ?? state.now))
+}
+
+/** Infinity if this member may not use the short wait. It begins at `since` at the earliest. */
+function shortWaitEndsAt({ ghosts, life }: StoreState, view: View, since = -Infinity): Instant {
+  const { shortMs } = storeParametersOf(view)
+  if (shortMs === undefined || life.hasSentFinalLeave) return Number.POSITIVE_INFINITY
+  const wasInAll = (life.joined ?? view.epoch) <= view.lastActive
+  const movedAt = wasInAll ? since : (ghosts.halfMovedAt ?? Number.POSITIVE_INFINITY)
+  return Math.max(since, movedAt, ghosts.evictedAt) + outwaitMs(view, shortMs)
+}
+
+/**
+ * In an active view: when the extended session leases of a node end, if this member had installed a view without that
+ * node at `goneAt`. They have the bound of a ghost's own lease (`shortLimit`), so the short wait covers them too.
+ */
+export function extensionsEndAt(state: StoreState, view: View, goneAt: Instant): Instant {
+  const isCovered = view.ghosts.length > 0 && !view.ghosts.some((one) => one.isUnconfirmed)
+  return isCovered && !keepsHalf(view) ? shortWaitEndsAt(state, view, goneAt) : Infinity
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Decides which view the leader writes to the store next, and when. Most rules here are optimizations: they
- * save the remaining members from waiting for the outage time after an eviction (`ghosts.ts`).
+ * save the remaining members from a long wait after an eviction (`ghosts.ts`).
  */
 import type { NodeName } from '@holdfast/primitives'
 import { keepaliveMs, requestMs, type StoreTiming } from '../model/store-timing.ts'
@@ -8,10 +8,11 @@ import { type Ghost, isMember, type View, type ViewMember } from '../model/view.
 import { membersToEvict } from '../rules/evidence.ts'
 import { type Change, nextView } from '../rules/next-view.ts'
 import { finalLeavers } from '../rules/proposal-batching.ts'
+import { isUpgraded } from '../rules/protocol.ts'
 import { isLeader } from '../rules/state.ts'
 import { keepsHalf } from './ghosts.ts'
 import { suspectsMajority } from './leader-choice.ts'
-import { outageOf } from './outage.ts'
+import { outageOf, shortOutageOf } from './outage.ts'
 import { hasLease, type StoreState, storeParametersOf, storeTiming } from './store-state.ts'
 import { isFailingOver, nextTimeline, onTimeline } from './timeline.ts'
 
@@ -80,12 +81,14 @@ function withKnownAddress({ self, options, peers }: StoreState, member: ViewMemb
 /** Adds the store parameters to the view after `base`. Drops departed names to keep the record small. */
 export function withStoreParameters(state: StoreState, base: View, next: View): View {
   const carried =
-    next.lastActive < base.epoch ? storeParametersOf(base) : { widest: 0, longestMs: 0 }
+    next.lastActive < base.epoch ? storeParametersOf(base) : { widest: 0, longestMs: 0, shortMs: 0 }
   const widest = Math.max(carried.widest, base.members.length)
   const longestMs = Math.max(carried.longestMs, outageOf(base))
   const needed = new Set([...base.members, ...next.members, ...next.ghosts].map(({ node }) => node))
   const names = next.names.filter(({ node }) => needed.has(node))
-  const store = { ...nextTiming(state, base), widest, longestMs }
+  const short = isUpgraded(base) &&
+    carried.shortMs !== undefined && { shortMs: Math.max(carried.shortMs, shortOutageOf(base)) }
+  const store = { ...nextTiming(state, base), widest, longestMs, ...short }
   return onTimeline({ ...next, names, store }, storeParametersOf(base).timeline)
 }
 
@@ -116,8 +119,9 @@ export function propose(state: StoreState, base: View, next: View): void {
 }
 
 /**
- * True while the minority side of a partition lets the majority write first. With a lease it waits only
- * briefly, to keep its locks. Without one it also gives the others time to notice that the store is back.
+ * True while the minority side of a partition lets the majority write first. It waits only briefly, to keep
+ * its locks and to grant again soon. But if it has lost its lease and the store was away, it gives the others time to
+ * notice that the store is back.
  *
  * The wait begins when the store has answered. If the whole network is down, TCP would deliver the write when it
  * returns, and evict a healthy majority.
@@ -129,8 +133,7 @@ function mustYield(state: StoreState): boolean {
   succession.outnumbered ??= {}
   const { answeredAt = now } = succession.outnumbered
   const durations = storeTiming(state)
-  const headStartMs = hasLease(state)
-    ? 3 * timing.retryMs
-    : requestMs(durations) + keepaliveMs(durations)
-  return now - answeredAt < headStartMs
+  const noticeMs = requestMs(durations) + keepaliveMs(durations)
+  const wasAway = !hasLease(state) && answeredAt - register.troubledAt < noticeMs
+  return now - answeredAt < (wasAway ? noticeMs : 3 * timing.retryMs)
 }

@@ -43,8 +43,7 @@ export function onResponse(state: StoreState, answer: RegisterAnswer): void {
   const { register } = state
   const { open } = register
   if (open?.number !== answer.request) return
-  register.open = undefined
-  register.lastTookMs = state.now - register.askedAt
+  endRequest(state)
   noteAnswer(state.attachment, answer, open.sentAt, state.now)
   const knownEvents = state.events.size
   if (answer.nearby !== undefined || answer.outcome === 'found')
@@ -61,6 +60,13 @@ export function onResponse(state: StoreState, answer: RegisterAnswer): void {
   pruneEvents(state)
   // Others may be waiting for a new proof of death, or know an earlier time of it.
   if (state.events.size > knownEvents && !isSelfMember(state)) state.visibility.readAt = state.now
+}
+
+function endRequest({ register, timing, now }: StoreState): void {
+  register.open = undefined
+  register.lastTookMs = now - register.askedAt
+  if (register.failure !== undefined || register.lastTookMs > timing.heartbeatMs)
+    register.troubledAt = now
 }
 
 /** Times out the pending request. If the store executes it later, a read will show that. */

@@ -44,6 +44,8 @@ interface Register {
   askedAt: Instant
   /** How long the last request took, or ran until its timeout. */
   lastTookMs: Millis
+  /** When the store last answered late, or after a failure. */
+  troubledAt: Instant
   /** The end of the backoff after a failed request. */
   notBefore: Instant
   found: FoundRecord | undefined
@@ -169,6 +171,11 @@ export interface FoundRecord {
 interface Outage {
   /** The start of the newest acknowledged write that this process knows of, or an earlier instant. */
   writtenAt: Instant | undefined
+  /** When this process sent the latest heartbeat that each member has granted in this view. */
+  readonly grantedAt: Map<NodeName, Instant>
+  /** When it sent the latest heartbeat since which all members of one view have granted. */
+  allGrantedAt: Instant
+  /** No lease of this process runs past this instant. */
   ceiling: Instant
 }
 
@@ -186,6 +193,10 @@ interface Succession {
 interface GhostWatch {
   /** When the reported lease grants to each ghost expire. */
   readonly grantedUntil: Map<string, Instant>
+  /** When this process last installed a view with a new ghost. */
+  evictedAt: Instant
+  /** When it first saw that half of each view before its admission had installed a later one. */
+  halfMovedAt: Instant | undefined
   /** The newest epoch known to have been active, and when this process learned that. */
   active: { readonly epoch: Epoch; readonly since: Instant }
   /** Present while the view waits for a write that begins at this instant or later. */

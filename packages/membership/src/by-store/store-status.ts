@@ -6,7 +6,7 @@ import type { StoreStatus } from '../rules/agreement.ts'
 import { isSelfMember } from '../rules/state.ts'
 import { entryAt } from './bootstrap.ts'
 import { lostWritesOverAt } from './failover.ts'
-import { outageOf } from './outage.ts'
+import { outageEndsAt, outageOf } from './outage.ts'
 import { BEHIND, type StoreState, storeParametersOf } from './store-state.ts'
 import { isOnCopy } from './write-visibility.ts'
 
@@ -14,14 +14,22 @@ import { isOnCopy } from './write-visibility.ts'
 const REPORT_INTERVAL_MS: Millis = 10_000
 
 export function storeStatus(state: StoreState, now: Instant): StoreStatus {
-  const { memory, outage, register, visibility, given } = state
+  const { outage, register, visibility } = state
   const wait = waitOf(state)
   return {
     writeAgeMs: outage.writtenAt === undefined ? undefined : Math.max(0, now - outage.writtenAt),
-    outageMs: memory.view === undefined ? given.outageMs : outageOf(memory.view),
+    outageMs: outageInEffect(state),
     failure: register.failure?.reason ?? (visibility.behind === undefined ? undefined : BEHIND),
     wait: wait && reportOf(state, wait, now),
   }
+}
+
+/** For how long after the last write this member may act. It is less than the outage time while a member is silent. */
+function outageInEffect(state: StoreState): Millis {
+  const { memory, outage, given } = state
+  if (memory.view === undefined) return given.outageMs
+  if (outage.writtenAt === undefined) return outageOf(memory.view)
+  return Math.min(outageOf(memory.view), outageEndsAt(state, memory.view) - outage.writtenAt)
 }
 
 /** Reports a wait that is longer than the usual one for a dead member. */

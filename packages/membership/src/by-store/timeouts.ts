@@ -5,7 +5,7 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import { keepaliveMs, requestMs } from '../model/store-timing.ts'
 import { isLeader } from '../rules/state.ts'
-import { outageOf } from './outage.ts'
+import { outageEndsAt, outageOf } from './outage.ts'
 import { type OpenRequest, type StoreState, storeTiming } from './store-state.ts'
 
 /**
@@ -13,9 +13,9 @@ import { type OpenRequest, type StoreState, storeTiming } from './store-state.ts
  * simply repeated, so it backs off from the shortest timeout.
  */
 export function timeoutMs(state: StoreState, isWrite: boolean): Millis {
-  const { register, memory, outage, now } = state
+  const { register, memory, now } = state
   const timing = storeTiming(state)
-  const leftMs = outage.ceiling - now
+  const leftMs = memory.view === undefined ? 0 : outageEndsAt(state, memory.view) - now
   const outageMs = memory.view && leftMs > 0 ? outageOf(memory.view) : timing.outageMs
   const limits = [outageMs / 3 + keepaliveMs(timing) / 2]
   if (!isWrite) limits.push(2 * register.lastTookMs)

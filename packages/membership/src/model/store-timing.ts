@@ -3,11 +3,14 @@ import { DURATION_MAX } from './timing.ts'
 /** The durations for agreement through a store, in milliseconds. */
 export interface StoreTiming {
   /**
-   * How long members continue without a successful write to the store. It is also the wait after a majority
-   * of them has crashed. Default 60,000.
+   * How long members continue without a successful write to the store, while all hear each other. It is also
+   * the wait after all of them have crashed. Default 60,000.
    */
   readonly outageMs: Millis
-  /** The outage time of a single-node cluster. Default 10,000, or `outageMs` if that is shorter. */
+  /**
+   * The outage time while a member is silent, and of a single-node cluster. It is also the wait after a majority has
+   * crashed. Default 10,000, or `outageMs` if that is shorter.
+   */
   readonly aloneMs: Millis
 }
 

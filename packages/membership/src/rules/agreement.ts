@@ -77,6 +77,9 @@ export interface Agreement<Own> {
   /** The store's status, if there is a store. */
   status?(state: Own, now: Instant): StoreStatus
   attachment?(state: Own): AttachmentPort
+  /** See `Membership`. */
+  extensionLimit?(state: Own, view: View): Instant
+  extensionsEndAt?(state: Own, view: View, goneAt: Instant): Instant
 
   /** The view that this process would propose now; `undefined` when there is nothing to change, or another process leads. */
   plan(state: Own, base: View): View | undefined

@@ -63,9 +63,17 @@ describe('a failover to a standby that lags', () => {
     expect(eraOf(b)).toBeGreaterThan(eraOf(world.at('a')))
   })
 
-  it('lets a majority keep its leases, and take over after the outage time', () => {
+  it('ends a majority that has missed both a member and the store for the short outage time', () => {
     const world = cluster('abc')
     failOver(world, 'a', 10_000)
+    world.run(15_000)
+    for (const node of 'bc')
+      expect(world.at(node).outputs.at(-1)).toMatchObject({ kind: 'evicted' })
+  })
+
+  it('lets a majority keep its leases before that, and take over after the outage time', () => {
+    const world = cluster('abc')
+    failOver(world, 'a', 4_000)
     expect(world.secondsUntil('b', 'c')).toSatisfy((seconds) => seconds > 60 && seconds < 75)
     expect(stopped(world, 'abc')).toEqual(['a'])
     expect(eraOf(world.at('b'))).toBeGreaterThan(eraOf(world.at('a')))

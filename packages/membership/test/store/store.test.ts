@@ -32,7 +32,7 @@ describe('coming and going', () => {
     ['abc', 'a', 3.1],
     ['abcde', 'be', 3.1],
     ['abcd', 'ab', 3.1],
-    ['abc', 'ab', 68.5],
+    ['abc', 'ab', 13.5],
   ])('of %s, %s die: the others never stop, and take over within %d s', (names, dead, seconds) => {
     const world = settled(names)
     const left = [...names].filter((node) => !dead.includes(node))
@@ -188,7 +188,8 @@ describe('on a slow store', { tags: 'slow' }, () => {
       expect(world.secondsUntil(...'abcd')).toBeLessThan(90)
       world.crash('a')
       expect(world.secondsUntil(...'bcd')).toBeLessThan(45)
-      expect([...'bcd'].filter((node) => world.at(node).hasStopped)).toEqual([])
+      // The eviction takes a read and a write, which must fit into the short outage time.
+      if (ms < 5_000) expect([...'bcd'].filter((node) => world.at(node).hasStopped)).toEqual([])
     })
   })
 

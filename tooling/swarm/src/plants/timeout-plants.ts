@@ -64,7 +64,7 @@ export const timeoutPlants: readonly Bug[] = [
     name: 'entry-timer-starts-at-install',
     file: routes,
     find: 'this.registry.install(view, self)',
-    replace: 'this.registry.install(view, self); this.registry.pending.run(1, now)',
+    replace: 'this.registry.install(view, self); this.registry.pending.run(1, now, () => Infinity)',
     note: 'the wait begins while the evicted node still grants leases',
     schedule: 'silent-holder',
   },

@@ -95,6 +95,7 @@ import { formerMemberDowntime } from './store/store-downtime.ts'
 import { earlyLeavers } from './store/store-early-leavers.ts'
 import { storeFailovers } from './store/store-failovers.ts'
 import { formerMembers } from './store/store-former-members.ts'
+import { storeMinority } from './store/store-minority.ts'
 import { storeRaces } from './store/store-races.ts'
 import { registerFaults } from './store/store-register.ts'
 import {
@@ -202,6 +203,7 @@ export const schedules: readonly Schedule[] = [
   storeForgets,
   ...storeRaces,
   ...storeDeaths,
+  ...storeMinority,
   ...storeCopies,
   ...storeFailovers,
   ...formerMembers,

@@ -1,13 +1,16 @@
 /**
  * The registry entries of former members, and their timers (T4 in `moves.md`).
  *
- * Invariant: a timer starts only in an active view. Until then an evicted node may still grant leases.
+ * Invariant: a timer starts only in an active view. Until then an evicted node may still grant leases. It ends early
+ * only where membership has bounded those leases itself (T9).
  */
 import type { Instant } from '@holdfast/primitives'
 import type { RegistryEntry } from './route-messages.ts'
 
 interface Pending {
   readonly entry: RegistryEntry
+  /** By then this member had installed a view without the entry's node. */
+  goneAt?: Instant
   /** `drift`: the factor by which the wait is lengthened for the clock of the former member. */
   timer?: { readonly until: Instant; readonly drift: number }
 }
@@ -15,6 +18,7 @@ interface Pending {
 export class PendingEntries {
   readonly #byId = new Map<string, readonly Pending[]>()
   #hasUnstarted = false
+  #hasUndated = false
   #nextAt: Instant = Infinity
 
   get isEmpty(): boolean {
@@ -31,6 +35,14 @@ export class PendingEntries {
       { entry: { ...entry, waitMs } },
     ])
     this.#hasUnstarted = true
+    this.#hasUndated = true
+  }
+
+  /** Notes the time of the entries that have been added. */
+  date(now: Instant): void {
+    if (!this.#hasUndated) return
+    this.#hasUndated = false
+    for (const all of this.#byId.values()) for (const pending of all) pending.goneAt ??= now
   }
 
   /** Keeps those entries of the session that pass the test. */
@@ -41,13 +53,14 @@ export class PendingEntries {
   }
 
   /** Starts and ends timers. Call this only while the view is active. */
-  run(drift: number, now: Instant): void {
+  run(drift: number, now: Instant, endAt: (goneAt: Instant) => Instant): void {
     if (!this.#hasUnstarted && now < this.#nextAt) return
     this.#hasUnstarted = false
     this.#nextAt = Infinity
     for (const id of this.#byId.keys())
       this.filter(id, (pending) => {
-        pending.timer ??= { until: now + pending.entry.waitMs * drift, drift }
+        const { entry, goneAt = now } = pending
+        pending.timer ??= { until: Math.min(now + entry.waitMs * drift, endAt(goneAt)), drift }
         const { until } = pending.timer
         if (until > now) this.#nextAt = Math.min(this.#nextAt, until)
         return until > now

@@ -92,6 +92,7 @@ export class ReclaimBarrier {
 
   /** Returns true once in each view: when this node has to send `reclaims-done`. The caller runs `passes` in chunks. */
   watch(routes: RouteTable, passes: Iterator<void>[], now: Instant): boolean {
+    this.#registry.pending.date(now)
     if (this.#view === undefined || !this.#registry.isInformed) return false // T6
     // This node has to wait anyway, and the awaited clients may know no other.
     if (this.#isJoining && !this.#registry.isSettled) this.#beginGrace(this.#view)
@@ -143,7 +144,9 @@ export class ReclaimBarrier {
     )
       return false
     this.isEstablished = true
-    this.#registry.pending.run(waitOutMs(this.#view, 1), now)
+    this.#registry.pending.run(waitOutMs(this.#view, 1), now, (goneAt) =>
+      membership.extensionsEndAt(goneAt),
+    )
     // A further view does not shorten the wait.
     if (this.#pendingGraceMs > 0)
       this.#graceUntil = Math.max(this.#graceUntil ?? now, now + this.#pendingGraceMs)

@@ -34,7 +34,8 @@ export class LeaseExtensions {
     }
     // A node lease of the former timing may be longer than `promiseMs`.
     const leaseMs = Math.min(authorityMs(now), membership.timing.promiseMs)
-    const forMs = Math.min(leaseMs + waitMs, this.#context.maxExtendedMs(now))
+    const limitMs = membership.extensionLimit() - now // T9
+    const forMs = Math.min(leaseMs + waitMs, this.#context.maxExtendedMs(now), limitMs)
     if (forMs <= leaseMs) return undefined
     const onEnd = (): void => {
       if (this.#sessions.has(open.session)) outbox.notify(open.session, { kind: 'registered' })

@@ -12,11 +12,10 @@ import { expectNoStop, stagedOnStore } from './store-worlds.ts'
 const TAKEOVER_MS = 15_000
 
 /** Three or five members, and one node that starts later. */
-const CLUSTERS: readonly Cluster[] = [3, 5].map((count) => (options) => ({
-  ...stagedOnStore(options, count, 1, { outageMs: OUTAGE_MS, aloneMs: 10_000 }),
-  mayLose: undefined,
-  needsFullTimeout: false,
-}))
+const CLUSTERS: readonly Cluster[] = [3, 5].map((count) => (options) => {
+  const { mayLose: _, needsFullTimeout: __, ...mayLoseLocks } = options
+  return stagedOnStore(mayLoseLocks, count, 1, { outageMs: OUTAGE_MS, aloneMs: 10_000 })
+})
 
 /** The nodes die with their clients, or go on together without the others and the store. */
 function lose(stage: Stage, nodes: readonly WorldNode[], holders: readonly Holder[]): void {

@@ -65,7 +65,7 @@ podDisruptionBudget:
 # These two need the Prometheus Operator. Give them the labels that your Prometheus selects.
 podMonitor:
   enabled: false
-  interval: 15s
+  interval: 5s
   labels: {}
 prometheusRule:
   enabled: false

@@ -65,7 +65,8 @@ test('the alert rules pass their tests', ({ skip }) => {
 
 test('each alert links to its own section of the manual', () => {
   const site = buildSite()
-  const { rules } = parse(readFileSync(new URL('alerts.yaml', deploy), 'utf8')).groups[0]
+  const { groups } = parse(readFileSync(new URL('alerts.yaml', deploy), 'utf8'))
+  const rules = groups.flatMap((group) => group.rules)
   expect(rules).not.toEqual([])
   for (const { alert, annotations } of rules) {
     const [page, anchor] = new URL(annotations.runbook_url).hash.slice(2).split('?id=')

@@ -44,6 +44,7 @@ export type {
   AwaitedSession,
   AwaitedSessions,
   GrantTerms,
+  Impairment,
   LockCall,
   LockCounts,
   LockFilter,

@@ -87,3 +87,12 @@ test.each([{ timeoutMs: 5_000 }, { label: 'für' }, { timeoutMs: 0.5, label: 'wh
     expect([frame[1], connection({}).send(request)]).toEqual([7, [request]])
   },
 )
+
+test.each([7, 8])('a client of version %i gets only the status that it knows', (version) => {
+  const { send, tell } = connection({ node: new wire.PeerVersion() })
+  const known = { node: 'n1', state: 'member', epoch: 1, active: true, members: [] }
+  const status = { ...known, impaired: [{ node: 'n1', what: 'disk', why: 'a', help: 'b' }] }
+  send(ticket, { ...ping, version })
+  const [report] = tell({ kind: 'report', call: 2, status })
+  expect(report.status).toEqual(version === 7 ? known : status)
+})

@@ -1,5 +1,5 @@
 import type { NodeStatus } from '@holdfast/client'
-import { describeAwaited } from '@holdfast/session/internal'
+import { describeAwaited, visible } from '@holdfast/session/internal'
 import { wrap } from './fit-text.ts'
 import { adviceOnStore, storeLines } from './format-store.ts'
 import { formatMillis, formatTable } from './table.ts'
@@ -75,7 +75,11 @@ function describeVotes({
 export function adviceOf(status: NodeStatus, paint: Paint): readonly string[] {
   const { trouble, members: all } = status
   if (trouble !== undefined) {
-    return [`${paint.red('Nothing is granted here:')} ${trouble.why}.`, `To help: ${trouble.help}.`]
+    return [
+      `${paint.red('Nothing is granted here:')} ${trouble.why}.`,
+      `To help: ${trouble.help}.`,
+      ...adviceOnImpaired(status, paint),
+    ]
   }
   const drained = all.filter(({ state }) => state === 'drained')
   const resume = drained.map(
@@ -85,12 +89,26 @@ export function adviceOf(status: NodeStatus, paint: Paint): readonly string[] {
   // No admin command runs until the fence command has returned, so advice about votes would not help yet.
   const { unfenced } = status
   return [
+    ...adviceOnImpaired(status, paint),
     ...(unfenced ? adviceOnFence(unfenced, paint) : adviceOnVotes(status, paint)),
     ...adviceOnStore(status, paint),
     ...adviceOnSessions(status, paint),
     ...resume,
+    ...all
+      .filter(({ state }) => state === 'suspect')
+      .map(({ node }) => paint.yellow(`${node} is silent, and will be evicted if that lasts.`)),
     ...adviceOnAccess(status, paint),
   ]
+}
+
+function adviceOnImpaired({ impaired = [], store }: NodeStatus, paint: Paint): readonly string[] {
+  // A failure of the store that this node has too is reported with the store.
+  const shown = impaired.filter(({ what }) => what !== 'store' || store?.failure === undefined)
+  const lines = (text: string): readonly string[] => wrap(visible(text), { columns: 80 })
+  return [...Map.groupBy(shown, ({ help }) => help)].flatMap(([help, all]) => [
+    ...all.flatMap(({ node, why }) => lines(`${node} ${why}.`)).map((line) => paint.red(line)),
+    ...lines(`To help: ${help}.`),
+  ])
 }
 
 function adviceOnSessions({ awaited }: NodeStatus, paint: Paint): readonly string[] {
@@ -120,7 +138,9 @@ function adviceOnFence(unfenced: readonly string[], paint: Paint): readonly stri
 
 function adviceOnVotes({ votes, missing = [] }: NodeStatus, paint: Paint): readonly string[] {
   const missingVoters = missing.filter((node) => node.votes > 0).map(({ node }) => node)
-  if (missingVoters.length === 0 || votes?.spare !== false) return []
+  if (missingVoters.length === 0) return []
+  if (votes?.spare !== false)
+    return [paint.yellow(`No answer from ${missingVoters.join(', ')}. See: holdfast members`)]
   const warning = paint.yellow('No other voter can be spared:')
   return [
     `${warning} when one more goes, nothing is granted. Start ${missingVoters.join(' or ')} again.`,

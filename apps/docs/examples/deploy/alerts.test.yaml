@@ -54,6 +54,22 @@ tests:
               summary: "Programs have lost locks: authority-lost. See the log of the nodes."
               runbook_url: http://127.0.0.1:7700/#/apps/docs/operations/monitoring?id=holdfastlockslost
 
+  - name: a voter cannot accept a connection for a minute, and only another node can tell
+    interval: 5s
+    input_series:
+      - { series: 'holdfast_impaired{job="holdfast",instance="n2",member="n2",what="listener"}', values: 0x40 }
+      - { series: 'holdfast_impaired{job="holdfast",instance="n2",member="n1",what="listener"}', values: _x12 1x12 stale }
+    alert_rule_test:
+      - { alertname: HoldfastNodeImpaired, eval_time: 55s }
+      - alertname: HoldfastNodeImpaired
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: { job: holdfast, member: n1, what: listener, severity: warning }
+            exp_annotations:
+              summary: "n1 fails the check of its listener. See: holdfast status"
+              runbook_url: http://127.0.0.1:7700/#/apps/docs/operations/monitoring?id=holdfastnodeimpaired
+      - { alertname: HoldfastNodeImpaired, eval_time: 3m }
+
   - name: a holder hangs, and other programs deadlock
     interval: 1m
     input_series:

@@ -130,3 +130,15 @@ groups:
         annotations:
           summary: "Calls keep giving way in deadlocks. The log of the nodes has the cycles."
           runbook_url: http://127.0.0.1:7700/#/apps/docs/operations/monitoring?id=holdfastdeadlocks
+
+  # A node reports only what has lasted, so this rule runs often, and does not wait.
+  - name: holdfast-self-checks
+    interval: 2s
+    rules:
+      # Each node also reports the others, because one without a free descriptor may not answer a scrape.
+      - alert: HoldfastNodeImpaired
+        expr: max by (cluster, namespace, job, member, what) (holdfast_impaired) == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.member }} fails the check of its {{ $labels.what }}. See: holdfast status"
+          runbook_url: http://127.0.0.1:7700/#/apps/docs/operations/monitoring?id=holdfastnodeimpaired

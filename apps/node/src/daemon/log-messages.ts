@@ -106,6 +106,8 @@ const templates: TemplatesByKind = {
     ({ locks, programs, keptMs }) =>
       `has restored ${locks} orphans, and waits for ${programs} programs of its last start, for ${seconds(keptMs)} at most`,
   ),
+  impaired: error(({ why, help }) => `${why}; to help: ${help}`),
+  repaired: info(({ what }) => `passes the check of its ${what} again`),
   'disk-hangs': error(
     () => 'waits for its disk, which does not answer; it cannot vote or lead meanwhile',
   ),

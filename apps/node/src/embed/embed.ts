@@ -179,6 +179,8 @@ async function leave(node: Node, withinMs: number): Promise<void> {
 const TROUBLES: readonly string[] = [
   'awaits',
   'duplicate-name',
+  'impaired',
+  'repaired',
   'no-thread',
   'peer-unreachable',
   'program-blocked',

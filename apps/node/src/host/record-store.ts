@@ -1,3 +1,4 @@
+import { access, constants, open, readdir, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createFileStore, StoreError } from '@holdfast/driver'
 import type { FileStore } from '@holdfast/driver/internal'
@@ -16,6 +17,8 @@ export interface RecordStore {
   write(value: unknown): Promise<void>
   /** Resolves when that field is on the disk. It has a file of its own, to which a change is appended. */
   writeLog(value: unknown): Promise<void>
+  /** Rejects if a write would fail now. Changes nothing. */
+  check(): Promise<void>
   close(): Promise<void>
 }
 
@@ -39,11 +42,30 @@ export async function openRecordStore(dataDir: string | undefined): Promise<Reco
 async function withLog(files: FileStore, directory: string): Promise<RecordStore> {
   const logFile = new LogFile(directory)
   try {
-    return createRecordStore(files, logFile, await logFile.read())
+    const store = createRecordStore(files, logFile, await logFile.read())
+    return Object.assign(store, { check: () => checkFolder(directory).catch(unlessOutOfFiles) })
   } catch (cause) {
     await files.close()
     throw new NodeError(`${directory}: ${messageOf(cause)}`, { code: 'store-unusable', cause })
   }
+}
+
+/** Writes a new file, which needs space as the log does. It has a name only for a moment, so none is left behind. */
+async function checkFolder(directory: string): Promise<void> {
+  const path = join(directory, 'probe')
+  await using file = await open(path, 'w', 0o600)
+  await unlink(path)
+  // A short write reports its error only to the next one.
+  for (const bytes of [4_096, 1]) await file.write(Buffer.alloc(bytes, 1))
+  await file.sync()
+  for (const name of await readdir(directory))
+    if (/^(record-[ab]|reservations)$/.test(name))
+      await access(join(directory, name), constants.W_OK)
+}
+
+/** The record's files stay open, and the check of the listener reports this fault. */
+function unlessOutOfFiles(error: NodeJS.ErrnoException): void {
+  if (error.code !== 'EMFILE' && error.code !== 'ENFILE') throw error
 }
 
 type WithLog = { readonly reservations?: StoredLog }
@@ -66,6 +88,7 @@ function createRecordStore(files?: FileStore, logFile?: LogFile, found?: StoredL
       await logFile?.write(reservations)
       log = reservations
     },
+    check: async () => undefined,
     async close() {
       await logFile?.close()
       await files?.close()

@@ -22,7 +22,8 @@ const SETTINGS = {
   maxHeaderSize: 8_192,
   headersTimeout: 5_000,
   requestTimeout: 10_000,
-  keepAliveTimeout: 5_000,
+  // A node without a free descriptor can still answer a scraper that has kept its connection.
+  keepAliveTimeout: 65_000,
   // Node.js enforces the timeouts above only at this interval. Until then, idle connections can lock out a
   // health probe.
   connectionsCheckingInterval: 1_000,
@@ -45,6 +46,11 @@ export async function startHttpServer(
     })
   })
   server.maxConnections = CONNECTIONS_MAX
+  server.on('connection', () =>
+    server.getConnections(
+      (_, count) => count > CONNECTIONS_MAX / 2 && server.closeIdleConnections(),
+    ),
+  )
   server.unref()
   const wanted = port ?? (nodePort === 0 ? 0 : nodePort + 100)
   try {
@@ -122,7 +128,10 @@ async function readiness(node: MetricsSource): Promise<Answer> {
  * recovery, which may need clients to reach the node.
  */
 function whyUnready(source: MetricsSource, status: NodeStatus): Trouble | undefined {
-  const { node } = status
+  const { node, impaired = [] } = status
+  // A disruption budget then protects the other voters. A full node must stay open for failovers.
+  const own = impaired.find((one) => one.node === node && ['disk', 'listener'].includes(one.what))
+  if (own !== undefined) return { why: `${node} ${own.why}`, help: own.help }
   const { availability } = source.tally
   const state = availability.stateOf(status)
   if (state === 'witness') return undefined

@@ -5,6 +5,7 @@ import type { NodeStatus } from '@holdfast/session/internal'
 import { setImmediate } from '@holdfast/transport/timers'
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client'
 import { releaseOfNode } from '../host/release.ts'
+import { PROBED } from '../host/self-check.ts'
 import type { NodeMachine } from '../machine/index.ts'
 import { STATES } from './availability.ts'
 import { byLockspace } from './lockspace-metrics.ts'
@@ -124,6 +125,15 @@ const gauges: readonly Family[] = [
       const current = tally.availability.stateOf(status)
       return STATES.map((state) => [state === current ? 1 : 0, { state }])
     },
+  },
+  {
+    name: 'impaired',
+    help: '1 while the self-check of a member or witness fails. Each node also reports those of the others',
+    labels: ['member', 'what'],
+    read: (_, { node, impaired = [] }) => [
+      ...PROBED.map((what) => [0, { member: node, what }] as const),
+      ...impaired.map(({ node: member, what }) => [1, { member, what }] as const),
+    ],
   },
   {
     name: 'longest_pause_seconds',

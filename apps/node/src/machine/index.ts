@@ -1,5 +1,11 @@
 /** The node's pure state machine. The daemon, embedded nodes and the simulator all run it. */
-export type { NodeInput, Packet, PacketSource, SessionNumber } from './model/inputs.ts'
+export type {
+  NodeImpairment,
+  NodeInput,
+  Packet,
+  PacketSource,
+  SessionNumber,
+} from './model/inputs.ts'
 export { nodeLanes } from './model/lanes.ts'
 export type { NodeMachine } from './model/machine-interface.ts'
 export type { NodeLimits, NodeMachineOptions } from './model/options.ts'

@@ -49,6 +49,15 @@ export type NodeEvent =
       readonly forMs: Millis
       readonly calls: number
     }
+  /** The node's self-check fails: see `impaired` of its status. */
+  | {
+      readonly kind: 'impaired'
+      readonly what: string
+      readonly why: string
+      readonly help: string
+    }
+  /** That check passes again. */
+  | { readonly kind: 'repaired'; readonly what: string }
   /** An event from the state machine. */
   | NodeFact
   /** A peer became unreachable, or reachable again. Emitted once per transition. */

@@ -154,6 +154,7 @@ const status = fields<NodeStatus>({
     waitMs: show,
     waitsFor: each(show),
   }),
+  impaired: each(fields({ node: show, what: show, why: show, help: show })),
   trouble: fields({ why: show, help: show }),
 })
 

@@ -17,7 +17,7 @@ import { unreachable } from '@holdfast/primitives/internal'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import type { NodeStatus } from '@holdfast/session/internal'
 import { type Channel, createPacketCodec, type Transport } from '@holdfast/transport'
-import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
+import { type RenewableTransport, SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import { setImmediate, timeOfDay } from '@holdfast/transport/timers'
 import { acceptChannel } from '../gateway/accept-channel.ts'
 import { createGateway, GATEWAY_LIMITS, type Gateway } from '../gateway/gateway.ts'
@@ -31,6 +31,7 @@ import { watchMemory } from '../host/memory.ts'
 import type { RecordStore } from '../host/record-store.ts'
 import { releaseOfNode } from '../host/release.ts'
 import { setRestartFile } from '../host/restart-file.ts'
+import { checkSelf } from '../host/self-check.ts'
 import type { Running } from '../http/metrics.ts'
 import {
   createNodeMachine,
@@ -91,7 +92,7 @@ export class RunningIncarnation {
   #machine: NodeMachine | undefined
   #closing: Promise<void> | undefined
   #takesPackets = true
-  /** True once the node has warned that the cluster has voters which its options do not list. */
+  #endSelfCheck: (() => void) | undefined
   #endMemoryWatch: (() => void) | undefined
 
   constructor(parts: Parts) {
@@ -190,9 +191,29 @@ export class RunningIncarnation {
       put: (input) => this.put(input),
       notify: (event) => this.#notify(event),
     })
+    this.#endSelfCheck = this.#checkSelf(machine)
     const { onEvent: notify } = options
     const watch = { engine: machine.engine, now: this.#clock.now, isOver: () => this.isOver }
     if (notify !== undefined) void watchLongWaits({ ...watch, notify })
+  }
+
+  #checkSelf(machine: NodeMachine): () => void {
+    const { options, store, transport } = this.#parts
+    const { sessionsMax = Infinity, locksMax = Infinity } = options.limits ?? {}
+    return checkSelf({
+      probes: {
+        disk: () => store.check(),
+        listener: async () => (transport as Partial<RenewableTransport>).checkListener?.(),
+        store: async () => machine.membership.status(this.#clock.now()).store?.failure,
+        async capacity() {
+          if (machine.sessionCount >= sessionsMax) return `it serves ${sessionsMax} sessions`
+          if (machine.engine.lockCount >= locksMax) return `it has ${locksMax} locks`
+          return machine.engine.memoryFault
+        },
+      },
+      onChecked: (impairments) => this.put({ kind: 'checked', impairments }),
+      notify: (event) => this.#notify(event),
+    })
   }
 
   accept(channel: Channel): void {
@@ -351,6 +372,7 @@ export class RunningIncarnation {
 
   async #close(end: StartEnd): Promise<void> {
     this.#endMemoryWatch?.()
+    this.#endSelfCheck?.()
     this.#stopActing()
     // The last messages to sessions and peers were queued in this turn, and need an event loop iteration to
     // be flushed.

@@ -62,6 +62,11 @@ export class StoreTransport implements RenewableTransport {
     this.#ofPeers.dial(target, options)
   readonly renewTls: RenewableTransport['renewTls'] = (tls) => this.#ofPeers.renewTls(tls)
 
+  async checkListener(): Promise<void> {
+    await this.#ofPeers.checkListener()
+    await this.#ofClients?.checkListener()
+  }
+
   onChannel(accept: (channel: Channel) => void): void {
     this.#accept = accept
   }

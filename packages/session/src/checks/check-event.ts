@@ -15,6 +15,7 @@ import { REVOKED_MAX } from '../model/limits.ts'
 import type {
   AwaitedSession,
   AwaitedSessions,
+  Impairment,
   LockCounts,
   LockName,
   LockReport,
@@ -125,6 +126,10 @@ const isStatus = isShape<NodeStatus>(
         waitsFor: isListOf(isName, 1_024),
         waitMs: isUint(),
       },
+    ),
+    impaired: isListOf(
+      isShape<Impairment>({ node: isName, what: isName, why: isReason, help: isReason }, {}),
+      1_024,
     ),
     trouble: isShape<Trouble>({ why: isReason, help: isReason }, {}),
   },

@@ -30,6 +30,7 @@ export class PeerVersion {
   #isDue = false
   #isKnown = false
   #owesVersion = false
+  #version = VERSION_MIN
 
   /** The node notes each call that it has read. */
   heardCall(call: SessionCall): void {
@@ -55,7 +56,8 @@ export class PeerVersion {
   }
 
   /** The events as the node sends them. */
-  eventsFor(events: readonly SessionEvent[]): readonly SessionEvent[] {
+  eventsFor(given: readonly SessionEvent[]): readonly SessionEvent[] {
+    const events = this.#version < 8 ? given.map(inVersion7) : given
     if (this.#hasGreeted) return events
     const at = events.findIndex(({ kind }) => kind === 'opened')
     this.#hasGreeted = at >= 0
@@ -65,6 +67,7 @@ export class PeerVersion {
   #hear(peer: Peer, { kind, version }: { readonly kind: string; readonly version?: number }): void {
     if (this.#isKnown || (version === undefined && (kind === 'query' || !this.#isDue))) return
     this.#isKnown = true
+    this.#version = version ?? 1
     if ((version ?? 1) < VERSION_MIN) this.#refuse(peer, version ?? 1)
   }
 
@@ -73,6 +76,13 @@ export class PeerVersion {
     const release = `0.${Math.ceil(version / 2)}.0`
     this.refusal ??= olderPeer(`the ${peer}`, release)
   }
+}
+
+/** A client of 0.4.0 would end the connection at a field that it does not know. */
+function inVersion7(event: SessionEvent): SessionEvent {
+  if (event.kind !== 'report' || event.status?.impaired === undefined) return event
+  const { impaired: _, ...status } = event.status
+  return { ...event, status }
 }
 
 type Peer = 'client' | 'node'

@@ -35,6 +35,7 @@ export { lockModes, nameOfBytes, nameOfText, textOfName } from '@holdfast/lock-e
 export type {
   AwaitedSession,
   AwaitedSessions,
+  Impairment,
   MemberCounts,
   MemberReport,
   MissingReport,

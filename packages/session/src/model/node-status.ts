@@ -42,8 +42,21 @@ export interface NodeStatus {
   readonly limitedUser?: string
   /** Present when the cluster agrees on its views through a store. Each member then has one vote. */
   readonly store?: StoreReport
+  /** What the self-checks of this node and of the others have found. Absent when all of them pass. */
+  readonly impaired?: readonly Impairment[]
   /** Why this node grants nothing. Absent while it grants. */
   readonly trouble?: Trouble
+}
+
+/** Something that a node cannot do, although it runs and may still grant. */
+export interface Impairment {
+  readonly node: NodeName
+  /** `disk`, `listener`, `store` or `capacity`. A later release may add others. */
+  readonly what: string
+  /** Follows the name of the node in a sentence: `cannot write to its disk: ...`. */
+  readonly why: string
+  /** The steps that an operator can take. */
+  readonly help: string
 }
 
 /** The sessions that must fail over or time out before the names of their lost nodes are granted again. */

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { createServer as createSecureServer, Server as SecureServer } from 'node:tls'
+import { waitByTimer } from '../adapter/wait.ts'
 import { Door } from './acceptor.ts'
 import { admissionLimits } from './admission.ts'
 import { failureOfListening } from './failure.ts'
@@ -13,6 +14,9 @@ import { listenerTls, pemOf } from './tls.ts'
 const SERVER_SETTINGS = { allowHalfOpen: true, noDelay: true }
 /** The first byte of a TLS connection: the type of a handshake record. */
 const TLS_HANDSHAKE = 0x16
+
+/** How long a listener waits for a connection of its own, in ms. */
+const CHECK_MS = 3_000
 
 /** Listens on a port, a Unix socket or both. Gives each connection to a protocol, by its first byte. */
 export class Listener {
@@ -79,6 +83,13 @@ export class Listener {
     this.#port.setSecureContext({ ...pemOf(tls), minVersion: 'TLSv1.3' })
   }
 
+  /** Rejects unless each server accepts a connection. */
+  async check(): Promise<void> {
+    const { listen, socketPath } = this.#side.options
+    if (listen !== undefined) await checkServer(this.#port)
+    if (socketPath !== undefined) await checkServer(this.#local)
+  }
+
   /** Resolves with the address that others dial: that of the port, if there is one. */
   async start(signal: AbortSignal | undefined): Promise<string> {
     const { listen, socketPath: path, advertise } = this.#side.options
@@ -116,6 +127,26 @@ export class Listener {
     )
     this.#acceptor.strangers.close()
     await Promise.all(closed)
+  }
+}
+
+/** A completed `connect` proves nothing: the kernel does that even for a process without a free descriptor. */
+async function checkServer(server: Server): Promise<void> {
+  const at = server.address()
+  if (at === null) throw new Error('it does not listen')
+  const over = new AbortController()
+  const { signal } = over
+  const stopWaiting = waitByTimer(CHECK_MS, () => over.abort())
+  const socket = typeof at === 'string' ? connect(at) : connect(at.port, at.address)
+  socket.on('error', () => undefined)
+  try {
+    await Promise.all([once(socket, 'connect', { signal }), once(server, 'connection', { signal })])
+  } catch (error) {
+    throw signal.aborted ? new Error('it has not accepted a connection of its own') : error
+  } finally {
+    stopWaiting()
+    over.abort()
+    socket.destroy()
   }
 }
 

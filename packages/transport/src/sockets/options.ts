@@ -147,4 +147,6 @@ export interface RenewableTransport extends Transport {
    * fit, or when other parts are given than at the start.
    */
   renewTls(tls: TlsSettings): void
+  /** Connects to its own port and socket. Rejects unless they accept a connection. */
+  checkListener(): Promise<void>
 }

@@ -67,6 +67,10 @@ class SocketTransport implements RenewableTransport {
     this.#options = { ...this.#options, tls }
   }
 
+  async checkListener(): Promise<void> {
+    await this.#listener?.check()
+  }
+
   onChannel(accept: (channel: Channel) => void): void {
     this.#accept = accept
   }

@@ -2,6 +2,7 @@
 import type { RegisterAnswer } from '@holdfast/membership/internal'
 import type { Incarnation, Millis, NodeName } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
+import type { Impairment } from '@holdfast/session/internal'
 import type { LinkSegment } from '@holdfast/transport/link'
 
 /** The sender of a packet, as authenticated by the transport handshake. */
@@ -23,6 +24,9 @@ export interface Packet {
 /** The number of a session in one incarnation. Numbers rise and are never used again. */
 export type SessionNumber = number
 
+/** What a node's own check has found. */
+export type NodeImpairment = Omit<Impairment, 'node'>
+
 /** An input to the node's state machine. */
 export type NodeInput =
   | RegisterAnswer
@@ -42,6 +46,8 @@ export type NodeInput =
    * new sessions.
    */
   | { readonly kind: 'memory'; readonly isShort: boolean }
+  /** The result of a self-check. Used only for status. */
+  | { readonly kind: 'checked'; readonly impairments: readonly NodeImpairment[] }
   /** With a store: the process is about to exit. The node stops, and tells its peers. */
   | {
       readonly kind: 'exit'

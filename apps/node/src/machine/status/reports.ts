@@ -12,6 +12,7 @@ import {
 import type { Instant, NodeName } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 import type {
+  Impairment,
   LockReport,
   MemberReport,
   MissingReport,
@@ -46,6 +47,7 @@ interface StatusSource extends Role {
   readonly membership: Membership
   readonly dialResults: DialResults
   readonly unreachable: UnreachablePeers
+  readonly impaired: readonly Impairment[]
   readonly releases: Releases
   readonly pending: PendingEntries
   readonly acting: boolean
@@ -57,7 +59,7 @@ const MISSING_MAX = 64
 
 /** The state of this node and of its cluster, as this node sees it. */
 export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
-  const { self, membership, releases } = source
+  const { self, membership, releases, impaired } = source
   const release = releases.own
   const { view } = membership
   const state = stateOf(source, now)
@@ -107,6 +109,7 @@ export function nodeStatus(source: StatusSource, now: Instant): NodeStatus {
     ...(status.store && { store: storeReport(source.storeName(), status.store) }),
     ...(unfenced.length === 0 ? {} : { unfenced }),
     ...(accessDiffers.length === 0 ? {} : { accessDiffers }),
+    ...(impaired.length === 0 ? {} : { impaired }),
     ...(trouble === undefined ? {} : { trouble }),
   }
 }

@@ -46,6 +46,7 @@ export type {
 } from './model/view.ts'
 export { isNewcomer } from './model/view.ts'
 export type { Call, Calls, Directory, Host, Steps, StoredText } from './register/io.ts'
+export { entriesIn, listKey } from './register/public-keys.ts'
 export { RegisterCore } from './register/register.ts'
 export { StoredJournal } from './register/stored-journal.ts'
 export { waitOutMs } from './rules/agreed-timing.ts'

@@ -1,3 +1,4 @@
+import type { MemberSource } from '@holdfast/client/internal'
 import {
   CLIENT_VARIABLES,
   type ClientSettings,
@@ -14,6 +15,8 @@ export interface Access extends Omit<ClientSettings, 'address'> {
   readonly addresses: readonly string[]
   /** True when the token is from settings that do not name these addresses. They get only a proof of it. */
   readonly hidesToken?: true
+  /** Present if a store names the nodes. `addresses` are then those at the start. */
+  readonly members?: MemberSource
 }
 
 export interface AccessOptions {
@@ -48,30 +51,20 @@ export async function readAccess(
 
 /** `isNamed`: the environment or the settings file names the addresses. */
 async function resolveAccess(
-  { address, cluster, tokenFile, store, discovery }: AccessOptions,
+  options: AccessOptions,
   environment: Environment,
   warn: (sentence: string) => void,
 ): Promise<Access & { readonly isNamed?: boolean }> {
+  const { address, cluster, tokenFile, store, discovery } = options
   const inherited = readVariables(environment)
-  const read = [
-    ...CLIENT_VARIABLES,
-    'HOLDFAST_CLIENT_SETTINGS',
-    ...(await nodeVariables(inherited)),
-  ]
+  const ofNode = await nodeVariables(inherited)
+  const read = [...CLIENT_VARIABLES, 'HOLDFAST_CLIENT_SETTINGS', 'HOLDFAST_STORE', ...ofNode]
   const ignored = ignoredVariables(environment, read)
   if (ignored !== undefined) warn(ignored)
-  if (cluster === '') warn('--cluster is empty, and counts as not given')
-  if (tokenFile === '') warn('--token-file is empty, and counts as not given')
-  const given = {
-    ...environment,
-    ...(address !== undefined && { HOLDFAST_ADDRESS: address }),
-    ...(cluster !== undefined && { HOLDFAST_CLUSTER: cluster }),
-    ...(tokenFile !== undefined && {
-      HOLDFAST_ACCESS_TOKEN_FILE: tokenFile,
-      HOLDFAST_CLIENT_TOKEN_FILE: undefined,
-    }),
-    ...(tokenFile?.trim() && { HOLDFAST_ACCESS_TOKEN: undefined }),
-  }
+  const flags = { cluster, 'token-file': tokenFile, store }
+  for (const [flag] of Object.entries(flags).filter(([, value]) => value === ''))
+    warn(`--${flag} is empty, and counts as not given`)
+  const given = { ...environment, ...variablesOf(options) }
   let hasAddress = 'HOLDFAST_ADDRESS' in readVariables(given)
   const onFile = (path: string, variables: Environment): void => {
     hasAddress ||= 'HOLDFAST_ADDRESS' in readVariables(variables)
@@ -84,11 +77,13 @@ async function resolveAccess(
   // That module loads the client, which `--help` does not need.
   const { readTypedAddresses } = await import('./address.ts')
   const addresses = readTypedAddresses(address ?? typed)
-  if (store !== undefined && address === undefined) {
-    const { discoverByStore } = await import('./discovery.ts')
-    return { addresses: await discoverByStore(store, settings.cluster), ...settings }
+  // In a node's container the command asks that node, which also answers while the store is away.
+  const url = store || (!hasAddress && ofNode.length === 0 && inherited['HOLDFAST_STORE'])
+  if (url && address === undefined) {
+    // Settings with an address have the token of other nodes.
+    return await accessByStore(url, settings, !hasAddress || Boolean(tokenFile), discovery)
   }
-  if (store !== undefined) warn('--store is not read: you gave --address')
+  if (store) warn('--store is not read: you gave --address')
   const isNamed = [undefined, inherited['HOLDFAST_ADDRESS']].includes(address)
   if (hasAddress) return { addresses, ...settings, isNamed }
   const node = await tlsNodeOf(inherited, settings.token)
@@ -100,4 +95,28 @@ async function resolveAccess(
     addresses: (await discover(settings.cluster, discovery, warn)) ?? addresses,
     ...settings,
   }
+}
+
+function variablesOf({ address, cluster, tokenFile }: AccessOptions): Environment {
+  return {
+    ...(address !== undefined && { HOLDFAST_ADDRESS: address }),
+    ...(cluster !== undefined && { HOLDFAST_CLUSTER: cluster }),
+    ...(tokenFile !== undefined && {
+      HOLDFAST_ACCESS_TOKEN_FILE: tokenFile,
+      HOLDFAST_CLIENT_TOKEN_FILE: undefined,
+    }),
+    ...(tokenFile?.trim() && { HOLDFAST_ACCESS_TOKEN: undefined }),
+  }
+}
+
+async function accessByStore(
+  url: string,
+  settings: Omit<ClientSettings, 'address'>,
+  usesToken: boolean,
+  discovery: AccessOptions['discovery'],
+): Promise<Access> {
+  const { routeByStore } = await import('./by-store.ts')
+  const route = await routeByStore(url, settings.cluster, discovery === 'use')
+  const { tokenFile: _, ...rest } = settings
+  return { ...(usesToken ? settings : { ...rest, token: undefined }), ...route }
 }

@@ -15,6 +15,10 @@ export function withAccess(command: Command): Command {
       '--address <list>',
       'nodes to try, in order: localhost:7400 or wss://n1 (HOLDFAST_ADDRESS)',
     )
+    .option(
+      '--store <url>',
+      'find the nodes in this store; needs the right to write (HOLDFAST_STORE)',
+    )
     .option('--cluster <name>', 'the name of the cluster (HOLDFAST_CLUSTER)')
     .option('--token-file <file>', 'a file with the access token (HOLDFAST_ACCESS_TOKEN_FILE)')
     .option('--json', 'for programs: JSON on both streams')

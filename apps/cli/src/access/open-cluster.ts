@@ -1,22 +1,31 @@
 import { userInfo } from 'node:os'
-import { type Cluster, type ConnectOptions, connect } from '@holdfast/client'
-import { connectAsAdmin } from '@holdfast/client/internal'
+import { type Cluster, ConnectError, type ConnectOptions, connect } from '@holdfast/client'
+import { connectAsAdmin, MEMBERS } from '@holdfast/client/internal'
 import { tokenSourceOf } from '@holdfast/driver/internal'
+import { EXIT, ExitError } from '../io/exit-code.ts'
 import type { Access } from './access.ts'
 
 /** A short connect timeout: a read-only command should report quickly that no node answers. */
 const FAIL_FAST = { patienceMs: 1_000 }
+/** A member must first read the key of the command from its store. */
+const BY_STORE = { patienceMs: 3_000 }
 
 /** Like `openCluster`, for a command that takes no locks. It also gets into a node that is full. */
-export function openAsAdmin(
+export async function openAsAdmin(
   access: Access,
-  options: Pick<ConnectOptions, 'patienceMs'> = FAIL_FAST,
+  options: Pick<ConnectOptions, 'patienceMs'> = access.members ? BY_STORE : FAIL_FAST,
 ): Promise<Cluster> {
-  return connectAsAdmin(access.addresses, {
-    name: userName(),
-    ...options,
-    ...dialOptionsOf(access),
-  })
+  const all = { name: userName(), ...options, ...dialOptionsOf(access) }
+  try {
+    return await connectAsAdmin(access.addresses, all)
+  } catch (cause) {
+    if (access.members === undefined || !ConnectError.is(cause)) throw cause
+    if (cause.attempts.some(({ code }) => code === 'refused')) throw cause
+    const listed = (await access.members()).map(({ node, address }) => `  ${node} at ${address}`)
+    const advice = 'If they are dead, holdfast declare-dead ends the wait for them.'
+    const lines = [...cause.message.split('\n'), 'The store lists:', ...listed, advice]
+    throw new ExitError(lines, { exitCode: EXIT.unavailable, cause })
+  }
 }
 
 /**
@@ -35,11 +44,12 @@ export function openCluster(
 }
 
 export function dialOptionsOf(access: Access): ConnectOptions {
-  const { cluster, ca, caFile, hidesToken } = access
+  const { cluster, ca, caFile, hidesToken, members } = access
   const token = tokenSourceOf(access)
   return {
     cluster,
     ...(token === undefined ? {} : { token }),
+    ...(members && { [MEMBERS]: members }),
     tls: { ...(ca && caFile && { ca, caFile }), ...(hidesToken && { hidesToken }) },
   }
 }

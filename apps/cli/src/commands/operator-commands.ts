@@ -88,7 +88,6 @@ function addViews(program: Command, on: On): void {
     .description(
       'tell whether all is well; if not, the reason and some advice (exit 69 while nothing is granted)',
     )
-    .option('--store <url>', 'ask a member of the cluster on this store')
     .action(async (flags: GlobalOptions) => {
       const { status } = await import('./inspect/status.ts')
       await on(flags, status)

@@ -7,6 +7,7 @@ import {
   type RawSessionOptions,
   SessionClosedError,
 } from '@holdfast/client'
+import type { ListedMember } from '@holdfast/client/internal'
 import { Fault, orRather } from '@holdfast/lock-engine/internal/script'
 import type { Access } from '../access/access.ts'
 import { dialOptionsOf, openCluster } from '../access/open-cluster.ts'
@@ -27,7 +28,11 @@ export interface SessionRequest extends Pick<RawSessionOptions, 'onEvent' | 'onE
 export async function openSession(request: SessionRequest): Promise<RawSession> {
   const { access, name, node, ...callbacks } = request
   const addresses = node === undefined ? access.addresses : [await addressOf(node, request)]
-  const openPort = createPortOpener(addresses, dialOptionsOf(access))
+  const { members } = access
+  const named = async (): Promise<readonly ListedMember[]> =>
+    (await members?.())?.filter((one) => one.node === node || one.address === node) ?? []
+  const own = members && node !== undefined ? { ...access, members: named } : access
+  const openPort = createPortOpener(addresses, dialOptionsOf(own))
   return await openRawSession({ openPort, name, ...callbacks }).catch(rethrowForShell)
 }
 

@@ -10,6 +10,7 @@ import {
   withReports,
 } from '../connection/dial.ts'
 import { createBranchDial, type DialBranch } from '../connection/direct.ts'
+import { memberSourceOf } from '../connection/listed-members.ts'
 import { createOtherNodes } from '../connection/node-discovery.ts'
 import { dialForThread, ThreadKeepalive } from '../connection/thread/keepalive.ts'
 import { SessionManager } from '../manager/session-manager.ts'
@@ -144,7 +145,7 @@ function branchDialOf(
   options: TunedOptions,
   dial: Dial,
 ): DialBranch | undefined {
-  const { direct = true, follow = true } = options
+  const { direct = !memberSourceOf(options), follow = true } = options
   // `reconnect: false` and a limit on pending calls each imply a single connection.
   const staysOnOne = options.reconnect === false || options.limits?.pendingCallsMax !== undefined
   const follows = follow && list.length === 1
@@ -221,7 +222,8 @@ function clusterOptionsOf(
   const { cluster, token, order, tls, patienceMs, outliveMs, sessionTimeoutMs, ...others } = options
   const { signal, mayBlockMs = Infinity, follow = true, direct, ...clusterOptions } = others
   const limits = limitsOf(options)
-  const discovery = follow && list.length === 1 && createOtherNodes(list[0] ?? '', options)
+  const follows = follow && list.length === 1 && !memberSourceOf(options)
+  const discovery = follows && createOtherNodes(list[0] ?? '', options)
   const reporting = discovery ? withReports(dial, discovery.onReport) : dial
   const openPort = withNoNodeWarning(createPortOpener(list, options, reporting))
   const following = discovery && { others: discovery }

@@ -21,6 +21,7 @@ import { DialOrder, type Seeker } from './dial-order.ts'
 import { firstToAnswer } from './first-to-answer.ts'
 import { withFreshCa } from './fresh-ca.ts'
 import { freshToken, type TokenSource } from './fresh-token.ts'
+import { keyOptions, type ListedMember, memberSourceOf } from './listed-members.ts'
 import { withTokenReporting } from './token-reporting.ts'
 
 export interface DialOptions {
@@ -94,7 +95,9 @@ export function createPortOpener(
     cluster: plain.cluster ?? 'holdfast',
   }
   const { patienceMs = RETRY_BUDGET_MS } = plain
-  const order = new DialOrder(plain.order === 'random' ? shuffled(addresses) : addresses)
+  const listMembers = memberSourceOf(options)
+  const given = listMembers ? [] : addresses
+  const order = new DialOrder(plain.order === 'random' ? shuffled(given) : given)
   let hasConnected = false
   return async (signal, tokens = new Map(), ...[onFailed, isMoving = false, seeker]) => {
     const retryOptions = { patienceMs, isUrgent: hasConnected || isMoving, signal, onFailed }
@@ -102,9 +105,12 @@ export function createPortOpener(
       const token = typeof source === 'function' ? await freshToken(source, signal) : source
       const mayChange = typeof source === 'function' && (hasConnected || isMoving)
       // More nodes may be discovered between retries.
-      const tried = order.next([...tokens.keys()], seeker?.address)
+      const members = await Promise.resolve(listMembers?.())
+      const found = members?.map(({ address }) => address) ?? [...tokens.keys()]
+      const tried = order.next(found, seeker?.address)
       const isUrgent = seeker?.isUrgent ?? (() => isMoving)
-      const dialed = await dial(tried, { ...dialing, token, mayChange, tokens, isUrgent }, signal)
+      const round = { ...dialing, ...(members && { members }), token, mayChange, tokens, isUrgent }
+      const dialed = await dial(tried, round, signal)
       return { ...dialed, tried }
     }, retryOptions)
     hasConnected = true
@@ -135,6 +141,7 @@ export interface Dialing extends Omit<DialOptions, 'token'> {
   readonly isUrgent?: () => boolean
   /** Discovered addresses and their access tokens, which are used if the program has given none. */
   readonly tokens: ReadonlyMap<string, string>
+  readonly members?: readonly ListedMember[]
   readonly onReport?: (report: DialReport) => void
 }
 
@@ -167,6 +174,7 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
     /^wss:.*of another node/,
     'a balancer needs the token itself, so name its address in HOLDFAST_ADDRESS',
   ],
+  [/with a peer token/, 'give a client token, with --token-file'],
   [/alert protocol version/, 'the other side must allow TLS 1.3'],
   [/^ws:.*(socket hang up|status 400)/, 'if the node uses TLS, write wss://'],
 ]
@@ -256,7 +264,8 @@ export function withReports(dial: Dial, onReport: (report: DialReport) => void):
 /** Makes the dial refuse while two clusters answer. All connections of a program must use the one result. */
 export function withClusterWatch(dial: Dial, given: readonly string[], options: DialOptions): Dial {
   const { token: source, cluster = 'holdfast', tls } = plainOptions(options, OF_DIAL)
-  const watch = new ClusterWatch(given, async (address, signal) => {
+  // A store lists the members of one cluster, and their addresses do not last.
+  const watch = new ClusterWatch(memberSourceOf(options) ? [] : given, async (address, signal) => {
     const token = typeof source === 'function' ? await freshToken(source, signal) : source
     const dialing = { cluster, token, tokens: new Map(), ...(tls && { tls: withFreshCa(tls) }) }
     return await dialOne(address, dialing, signal)
@@ -275,7 +284,9 @@ async function dialOne(
   const { cluster, token: forAll, tokens, tls, outliveMs } = dialing
   const wrong = validationErrorOf(address, cluster)
   if (wrong !== undefined) return finalFailure(address, wrong)
-  const token = forAll?.trim() ?? tokens.get(address) ?? (await readLoopbackToken(address))
+  const pair = dialing.members?.find((one) => one.address === address)?.pair
+  const token =
+    forAll?.trim() ?? pair?.token ?? tokens.get(address) ?? (await readLoopbackToken(address))
   if (token === undefined) return noToken(address)
   if (!/^[\x21-\x7e]{16,}$/.test(token)) {
     return finalFailure(
@@ -287,8 +298,9 @@ async function dialOne(
   const { name = `client-${incarnation}`, sentMs } = lifetimeOf(address, outliveMs)
   const transport = (/^ws/i.test(address) ? webSocketTransport : tcpTransport)({
     identity: { cluster, node: name, incarnation, role: 'client' },
-    tokens: { client: token },
+    tokens: token === pair?.token ? {} : { client: token },
     ...(tls === undefined ? {} : { tls, hidesToken: tls.hidesToken }),
+    ...(pair && keyOptions(pair)),
   })
   try {
     const channel = await dialQueueOf(address).run(
@@ -323,7 +335,7 @@ function attemptOf(error: TransportError, address: string, dialing: Dialing): Co
   // A killed node leaves its old token behind, until the next node writes a new one.
   const mayBeOldToken = (token === undefined || mayChange) && error.code === 'refused'
   // A discovered address is only a guess, and must not end the retries for the configured ones.
-  const isGuess = tokens.has(address)
+  const isGuess = tokens.has(address) || dialing.members !== undefined
   const isGone = token === undefined && !isGuess && error.message.includes('ECONNREFUSED')
   return {
     address,

@@ -2,6 +2,8 @@
  * The public keys by which nodes authenticate each other. The cluster's record lists those of the members. A joining
  * node adds its own to the record `CLUSTER.keys`, because a write to the cluster's record is a member's sign of life.
  *
+ * The `holdfast` command adds its key there while it runs.
+ *
  * Invariant: a process trusts only keys that it has read from its store. So joining takes the right to write there.
  */
 import type { NodeName } from '@holdfast/primitives'
@@ -40,6 +42,31 @@ const isApplicants = hasShape<Applicants>({ format: isOneOf([1]), keys: isEntrie
 
 export function entriesIn({ keys }: { readonly keys?: unknown }): readonly Entry[] {
   return isEntries(keys) ? (keys as readonly Entry[]) : []
+}
+
+function occupied(name: string): Error {
+  return new Error(`the store has something else under the name ${name}: remove it`)
+}
+
+/** Adds the key of a command to `CLUSTER.keys`, or removes it. Returns the other entries. The caller sets a timeout. */
+export function* listKey(
+  cluster: string,
+  own: Entry,
+  isListed: boolean,
+  newStamp: () => string,
+): Steps<readonly Entry[]> {
+  const name = `${cluster}.keys`
+  for (;;) {
+    const stored = yield* call('read', name)
+    const applicants = parseObject(stored?.text)
+    if (stored !== undefined && !isApplicants(applicants)) throw occupied(name)
+    const all = entriesIn(applicants)
+    const others = all.filter(({ key }) => key !== own.key)
+    if (others.length < all.length === isListed) return others
+    const keys = isListed ? [own, ...others].slice(0, MEMBERS_MAX) : others
+    const next = { stamp: newStamp(), text: toAsciiJson({ format: 1, keys }) }
+    if (yield* call('swap', name, stored?.stamp, next)) return others
+  }
 }
 
 export class PublicKeys {
@@ -105,8 +132,7 @@ export class PublicKeys {
       const applicants = parseObject(stored?.text)
       this.note(applicants)
       const record = yield* readRecord()
-      if (stored !== undefined && !isApplicants(applicants))
-        throw new Error(`the store has something else under the name ${this.#name}: remove it`)
+      if (stored !== undefined && !isApplicants(applicants)) throw occupied(this.#name)
       // A store that ignores names would put the keys in the place of a missing record.
       const keys = record && this.#withOwn(entriesIn(applicants), entriesIn(record))
       const text = toAsciiJson({ format: 1, keys })

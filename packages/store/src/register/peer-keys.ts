@@ -137,24 +137,30 @@ export class StorePeerKeys implements PeerKeys {
     return { token: secret, sharedKey: secret, revoked }
   }
 
-  /** Each direction and each use has its own key. `undefined` for a text that is no public key. */
   #derive(other: string, side: 'dialer' | 'listener'): PairCredentials | undefined {
-    if (this.#host.keyPair === undefined) return undefined
-    const { publicKey: own, privateKey } = this.#host.keyPair
-    const [dialer, listener] = side === 'dialer' ? [own, other] : [other, own]
-    try {
-      const key = { kty: 'OKP', crv: 'X25519', x: other }
-      const shared = diffieHellman({
-        privateKey,
-        publicKey: createPublicKey({ key, format: 'jwk' }),
-      })
-      const keyFor = (use: string): string =>
-        Buffer.from(
-          hkdfSync('sha256', shared, '', `holdfast ${use} ${dialer} ${listener}`, 32),
-        ).toString('base64url')
-      return { publicKey: dialer, token: keyFor('token'), sharedKey: keyFor('tls') }
-    } catch {
-      return undefined
-    }
+    return this.#host.keyPair && derive(this.#host.keyPair, other, side)
+  }
+}
+
+/** Each direction and each use has its own key. `undefined` for a text that is no public key. */
+export function derive(
+  { publicKey: own, privateKey }: KeyPair,
+  other: string,
+  side: 'dialer' | 'listener',
+): PairCredentials | undefined {
+  const [dialer, listener] = side === 'dialer' ? [own, other] : [other, own]
+  try {
+    const key = { kty: 'OKP', crv: 'X25519', x: other }
+    const shared = diffieHellman({
+      privateKey,
+      publicKey: createPublicKey({ key, format: 'jwk' }),
+    })
+    const keyFor = (use: string): string =>
+      Buffer.from(
+        hkdfSync('sha256', shared, '', `holdfast ${use} ${dialer} ${listener}`, 32),
+      ).toString('base64url')
+    return { publicKey: dialer, token: keyFor('token'), sharedKey: keyFor('tls') }
+  } catch {
+    return undefined
   }
 }

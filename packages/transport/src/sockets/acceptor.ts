@@ -77,6 +77,11 @@ export class Door {
       proceed(verdict)
       return
     }
+    // With a peer token the store alone makes no peer, so it must not make an operator either.
+    if (this.#options.tokens.peer !== undefined) {
+      proceed(refusal(401, 'with a peer token, the key of the dialer is not enough'))
+      return
+    }
     void peerKeys.refusalOf(pair).then((reason) => {
       if (socket.destroyed) return
       if (reason !== undefined) return proceed(refusal(503, reason))
@@ -111,9 +116,9 @@ export class Door {
   }
 
   #authenticate(socket: Socket, role: PeerRole, header: string): Verdict {
-    const { tokens: all, tls, peerKeys } = this.#options
+    const { tokens: all, tls } = this.#options
     const [authorization, publicKey] = splitKey(header)
-    const pair = role === 'peer' && !all.peer ? peerKeys?.forListener(publicKey) : undefined
+    const pair = this.#pairOf(role, publicKey)
     const named = role === 'client' ? all.namedClients?.() : undefined
     const tokens = [...tokensOf(all, role), ...(pair ? [pair.token] : (named?.keys() ?? []))]
     const answer = this.challenges.answer(authorization, tokens)
@@ -127,8 +132,16 @@ export class Door {
     const problem = role === 'peer' && tls?.ca !== undefined ? certificateError(socket) : undefined
     if (problem !== undefined) return refusal(401, problem)
     const proof = proved?.proof
-    const tokenName = named?.get(token)
-    return { ok: true, role, proof, tokenName, pair: token === pair?.token ? pair : undefined }
+    if (token !== pair?.token)
+      return { ok: true, role, proof, tokenName: named?.get(token), pair: undefined }
+    return { ok: true, role, proof, tokenName: named?.get(all.client ?? ''), pair }
+  }
+
+  /** Whoever may act as a peer by its key also has the rights of the client token. */
+  #pairOf(role: PeerRole, publicKey: string | undefined): PairCredentials | undefined {
+    const { tokens, peerKeys } = this.#options
+    const usesKey = role === 'peer' ? !tokens.peer : tokens.client && publicKey !== undefined
+    return usesKey ? peerKeys?.forListener(publicKey) : undefined
   }
 }
 

@@ -90,7 +90,10 @@ export interface SocketTransportOptions {
    * 32 to 256 characters. The transport asks at each connection, as it does for `tokens`.
    */
   readonly sharedKey?: () => string
-  /** Takes the place of `tokens.peer` where that is absent, and of `tls` where that is absent beyond loopback. */
+  /**
+   * Takes the place of `tokens.peer` where that is absent, and of `tls` where that is absent beyond loopback. Without
+   * `tokens.peer`, a client with a known key counts as one with `tokens.client`.
+   */
   readonly peerKeys?: PeerKeys | undefined
   /**
    * Over `wss://`, proves the token in place of sending it, as all other protocols do. That takes two requests, which

@@ -1,6 +1,6 @@
 /** The TLS settings of a dialer and a listener. */
 
-import type { ConnectionOptions, TlsOptions } from 'node:tls'
+import { type ConnectionOptions, checkServerIdentity, type TlsOptions } from 'node:tls'
 import { isLoopback } from './loopback.ts'
 import type { PeerKeys, SocketTransportOptions, TlsSettings } from './options.ts'
 import type { Dial } from './protocol.ts'
@@ -25,7 +25,9 @@ function inUtf8(name: string, pem: string | Uint8Array): Buffer {
 }
 
 /** The `peerKeys`, if TLS rests on them. Certificates take precedence over a pre-shared key. */
-export function tlsKeysOf({ tls, peerKeys, listen }: SocketTransportOptions): PeerKeys | undefined {
+export function tlsKeysOf(options: SocketTransportOptions): PeerKeys | undefined {
+  const { tls, peerKeys, listen, identity } = options
+  if (identity.role === 'client') return peerKeys
   return tls === undefined && listen !== undefined && !isLoopback(listen.host)
     ? peerKeys
     : undefined
@@ -48,7 +50,11 @@ export function listenerTls(options: SocketTransportOptions): TlsOptions | undef
 /** `undefined` for a dialer that has only the defaults of Node.js. */
 export function dialerTls({ options, pair }: Dial): ConnectionOptions | undefined {
   const { tls, sharedKey } = options
-  if (pair !== undefined && tlsKeysOf(options)) return dialerKey(pair.sharedKey, pair.publicKey)
+  const key = pair && tlsKeysOf(options) && dialerKey(pair.sharedKey, pair.publicKey)
+  // A client cannot know whether the listener has certificates, so it also accepts a valid one.
+  if (key && options.identity.role === 'client')
+    return { ...pemOf(tls ?? {}), ...key, checkServerIdentity }
+  if (key) return key
   if (tls === undefined) return sharedKey && dialerKey(sharedKey())
   return { ...pemOf(tls), minVersion: 'TLSv1.3' }
 }

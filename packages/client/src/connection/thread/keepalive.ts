@@ -113,15 +113,17 @@ class SessionLink extends ProgramMemory implements KeepaliveLink {
   #nodesOf(connection: number): Nodes | undefined {
     const port = this.#portOf(connection)
     if (port?.dialing === undefined) return undefined
-    const { given, tokens } = this.#settings
+    const { tokens } = this.#settings
     // Signals and callbacks cannot be sent to a thread.
-    const { cluster, tls, outliveMs } = port.dialing
+    const { cluster, tls, outliveMs, members } = port.dialing
+    const given = members?.map(({ address }) => address) ?? this.#settings.given
     const token = port.newestToken?.() ?? port.dialing.token
     const dialing = defined<Dialing>({
       cluster,
       token,
       tls,
       outliveMs,
+      members,
       tokens: tokens ?? new Map(),
     })
     const [address, clusterId] = [port.address ?? '', port.clusterId?.()]

@@ -1,0 +1,70 @@
+/** What the `holdfast` command does with a store. It never writes the cluster's record, so it is no member. */
+import {
+  entriesIn,
+  listKey,
+  type SharedRecord,
+  sharedRecordRefusal,
+} from '@holdfast/membership/internal'
+import { type Store, StoreSetupError } from '../store.ts'
+import type { PairCredentials } from './pair-credentials.ts'
+import { derive, newKeyPair } from './peer-keys.ts'
+import { runSteps } from './run-steps.ts'
+import { newStamp } from './system-host.ts'
+
+/** The record of a cluster, with what its register has added. */
+export type FullRecord = SharedRecord & { readonly keys?: unknown }
+
+/** One command's access to one cluster. It never calls `check`, which would create a table or a Secret. */
+export class StoreOperator {
+  readonly store: Store
+  readonly cluster: string
+  readonly #keyPair = newKeyPair()
+  readonly #entry = {
+    node: 'holdfast-command',
+    incarnation: newStamp().slice(0, 16),
+    key: this.#keyPair.publicKey,
+  }
+
+  constructor(store: Store, cluster: string) {
+    this.store = store
+    this.cluster = cluster
+  }
+
+  /** Rejects with `StoreSetupError` when the store has no such cluster. */
+  async read(signal: AbortSignal): Promise<FullRecord> {
+    const stored = await this.store.read(this.cluster, signal)
+    if (stored === undefined) {
+      const advice = 'check the URL, or give the name with --cluster'
+      throw new StoreSetupError(`it has no cluster "${this.cluster}": ${advice}`)
+    }
+    const record = { ...parse(stored.text), stamp: stored.stamp }
+    const refusal = sharedRecordRefusal(record)
+    if (refusal !== undefined) throw new StoreSetupError(refusal)
+    return record as FullRecord
+  }
+
+  /** The members admit this process once they have read its key. Resolves with the keys of joining nodes. */
+  async listKey(isListed: boolean, signal: AbortSignal): Promise<readonly string[]> {
+    const steps = listKey(this.cluster, this.#entry, isListed, newStamp)
+    const others = await runSteps(steps, this.store, signal)
+    return others.filter(({ node }) => node !== this.#entry.node).map(({ key }) => key)
+  }
+
+  /** `undefined` for a member of 0.4.0, which has no key. */
+  pairOf(record: FullRecord, incarnation: string): PairCredentials | undefined {
+    return this.pairWith(entriesIn(record).find((one) => one.incarnation === incarnation)?.key)
+  }
+
+  pairWith(key: string | undefined): PairCredentials | undefined {
+    return key === undefined ? undefined : derive(this.#keyPair, key, 'dialer')
+  }
+}
+
+/** The parser's error would quote the text, which may have the secret of 0.4.0. */
+function parse(text: string): object {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return {}
+  }
+}

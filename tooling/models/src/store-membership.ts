@@ -47,6 +47,18 @@ export const storeMembership: Model = {
       rules: ['shortenOutage'],
     },
     {
+      name: 'minority',
+      bounds: { nodes: 3, running: 3, maxViews: 3, restarts: 1, shortRule: 1 },
+      rules: ['allGrantedAt', 'evictedAt'],
+      goals: ['minorityFirst'],
+    },
+    {
+      name: 'minority-joined',
+      bounds: { nodes: 3, running: 2, maxViews: 4, lostAcks: 1, shortRule: 1 },
+      rules: ['wasInAll'],
+      goals: ['newcomerFirst'],
+    },
+    {
       name: 'first-start',
       bounds: { nodes: 2, maxViews: 3, restarts: 2, losses: 1 },
       rules: ['putBackMs', 'ownNote'],

@@ -12,6 +12,7 @@
   (has(stored.members, n) -> stored.epoch == own(n).epoch || !compareAndSwap : !checkMembership))
 
 inline install(n, number) {
+  node[n].shortWait = (shortRule && !within(views[number].ghosts, own(n).ghosts) -> ALONE : node[n].shortWait);
   node[n].view = number;
   node[n].proposed = 0;
   node[n].ceiling = (shortenOutage -> smaller(node[n].ceiling, outageOf(own(n))) : node[n].ceiling);
@@ -80,14 +81,18 @@ inline planView(n, next) {
 #define isSlowWaitOver(view) (isOver(view, 0) && isOver(view, 1) && isOver(view, 2))
 #define isQuickWaitOver(view) \
   ((2 * count(view.stayed) >= view.widest || !keepsHalf) && (view.grantsExpired || !grantsToGhosts))
+#define isShortWaitOver(n) (shortRule && node[n].shortWait <= !evictedAt && \
+  (has(own(n).stayed, n) || node[n].halfMoved || !wasInAll))
 #define mayActivate(n) (isMember(n) && !own(n).isActive && \
   (own(n).installedBy == own(n).members || !installBarrier) && \
-  (isQuickWaitOver(own(n)) || isSlowWaitOver(own(n))))
+  (isQuickWaitOver(own(n)) || isShortWaitOver(n) || isSlowWaitOver(own(n))))
 
 inline activate(n) {
   printf("view %d becomes active\n", node[n].view);
   reach(quickWait, !isSlowWaitOver(own(n)));
   reach(slowWait, 2 * count(own(n).stayed) < own(n).widest && dead == 0 && hasLease(n));
+  reach(minorityFirst, !isQuickWaitOver(own(n)) && !isSlowWaitOver(own(n)));
+  reach(newcomerFirst, !isQuickWaitOver(own(n)) && !isSlowWaitOver(own(n)) && own(n).stayed == 0);
   reach(rejoin, count(own(n).members) > 1 && node[n].self >> NODES_MAX != 0);
   own(n).isActive = true;
   /* Nothing reads these again. Clearing them merges states. */

@@ -18,6 +18,8 @@ inline restart(n, isStepDown) {
   node[n].serial = 0;
   node[n].freshFor = 0;
   node[n].ceiling = 0;
+  node[n].shortWait = 0;
+  node[n].halfMoved = false;
   node[n].isSupported = false
 }
 

@@ -53,6 +53,8 @@ typedef Node {
   unsigned clientsIn : 3;   /* the same of `clientsOf` */
   unsigned freshFor : 2;    /* OUTAGE minus the age of the latest write that it knows of */
   unsigned ceiling : 2;
+  unsigned shortWait : 2;   /* the rest of its short wait */
+  bit halfMoved;            /* it has seen half of the earlier members install a view that it has joined */
   bit serial;
   bit isSupported
 }
@@ -80,7 +82,7 @@ short harmless;             /* those of them whose session leases have expired *
 
 /* Scratch variables, which live within one step. */
 hidden byte i, j, v, grantors, continues;
-hidden short withheld;
+hidden short withheld, granted;
 
 #define own(n) views[node[n].view]
 #define stored views[record.view]
@@ -90,20 +92,35 @@ hidden short withheld;
 #define hasLease(n) (node[n].isSupported && (node[n].ceiling > 0 || !outageCeiling))
 #define acts(n) (node[n].worksIn != NONE && hasLease(n))
 
+/* `shortRule` is 0 for views with a member of 0.4.0. The short outage time is ALONE. */
+#define excused(n) (node[n].ceiling > 0 -> dead : 0)
+#define hearsAll(n) (2 * count(granted) > count(own(n).members) && \
+  (within(own(n).members, granted | excused(n)) || !allGrantedAt))
+#define shortLimit(n) (!shortRule -> OUTAGE : (hearsAll(n) -> ALONE : node[n].freshFor - OUTAGE + ALONE))
+
 /* outage.ts. Each member gets every lease grant and write age that a member of its view could send. */
 inline renewLeases() {
   eachNode(i) {
     grantors = 0;
+    granted = 0;
     eachNode(j) {
       if
       :: isMember(j) && has(own(i).members, j) && (node[j].view == node[i].view || !isSupporter) ->
         grantors++;
+        granted = granted | node[j].self;
         node[i].freshFor = larger(node[i].freshFor, node[j].freshFor)
       :: else
       fi
     }
     node[i].isSupported = node[i].isSupported || 2 * grantors + !isQuorum > larger(count(own(i).members), 1);
-    node[i].ceiling = larger(node[i].ceiling, node[i].freshFor - OUTAGE + outageOf(own(i)))
+    node[i].ceiling = larger(node[i].ceiling, smaller(node[i].freshFor - OUTAGE + outageOf(own(i)), shortLimit(i)));
+    if
+    :: shortRule && isMember(i) && !node[i].halfMoved && !own(i).isActive && !has(own(i).stayed, i) &&
+      2 * count(own(i).stayed & own(i).installedBy) >= own(i).widest ->
+      node[i].halfMoved = true;
+      node[i].shortWait = ALONE
+    :: else
+    fi
   }
 }
 
@@ -136,6 +153,7 @@ inline tick() {
     node[i].clientsIn = NONE;
     node[i].clientsOf = 0;
     countDown(node[i].freshFor);
+    countDown(node[i].shortWait);
     countDown(node[i].ceiling)
   }
   for (v : 1 .. lastView) {

@@ -42,6 +42,7 @@ export class Service {
       all: (kind: Said['kind']) => said.filter((one) => one.kind === kind),
       /** Lets a replica with `isHeldBack` start its node. */
       release: () => child.stdin.write('\n'),
+      signal: (signal: NodeJS.Signals) => child.kill(signal),
       stop: async (signal: NodeJS.Signals) => {
         this.running.splice(
           0,

@@ -306,6 +306,8 @@ class RunningNode implements DaemonNode {
 
   async #close(): Promise<void> {
     const incarnation = this.#incarnation ?? (await this.#beginning?.catch(() => undefined))
+    // A leave that the store's outage has stalled must not end in silence, which would cost the others their locks.
+    if (this.#isLeaving && this.#options.register && !incarnation?.isOver) incarnation?.exit()
     this.#over.resolve({ why: 'closed', reason: 'closed by this process' })
     await incarnation?.close()
     await this.closeHttp()

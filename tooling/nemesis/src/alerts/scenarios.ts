@@ -96,7 +96,7 @@ export const ALERT_SCENARIOS: readonly Scenario[] = [
     name: 'kill-2-of-3',
     on: 'store, daemon',
     replicas: 3,
-    raises: ['Outage', 'NodeFailed'],
+    raises: ['NodeFailed'],
     async play(service) {
       await service.remove(2, 'SIGKILL')
       await service.awaitUnready('awaiting-takeover')

@@ -28,7 +28,8 @@ const BOUNDS_MS = {
   failover: 2_900 + INTERVAL_MS,
   rejoin: 5_000,
   restart: 6_000,
-  outage: 20_000,
+  minority: 15_000,
+  outage: 70_000,
 } as const
 
 function scenario(
@@ -77,7 +78,7 @@ export const SCENARIOS: readonly Scenario[] = [
   scenario('crash-loop', 2, 'restart', crashInLoop),
   byExit(scenario('exit-scale-down', 3, 'restart', (pods) => pods.remove(2, 'SIGTERM'))),
   byExit(scenario('exit-recreate', 3, 'restart', (pods) => pods.replace(3, 'SIGTERM'))),
-  scenario('replace-2-of-3', 3, 'outage', (pods) => pods.replace(2, 'SIGKILL')),
+  scenario('replace-2-of-3', 3, 'minority', (pods) => pods.replace(2, 'SIGKILL')),
   scenario('replace-3-of-3', 3, 'outage', (pods) => pods.replace(3, 'SIGKILL')),
   scenario('rolling-update', 3, 'none', rollOut),
   scenario('recreate', 3, 'restart', (pods) => pods.replace(3, 'SIGTERM')),
@@ -88,7 +89,7 @@ export const SCENARIOS: readonly Scenario[] = [
 function onApiServer(name: string, fault: (server: ApiServer) => unknown): Scenario {
   return scenario(name, 3, 'none', async (_, { apiServer }) => {
     assert(apiServer)
-    await Promise.all([fault(apiServer), delay(15_000)])
+    await Promise.all([fault(apiServer), delay(60_000)])
   })
 }
 

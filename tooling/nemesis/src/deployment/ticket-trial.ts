@@ -10,10 +10,11 @@ import type { Arguments } from '../run/args.ts'
 import type { Deployment } from './deployment.ts'
 import { fillNamespacesBelow, VOLUME } from './pod.ts'
 import { openSite } from './site.ts'
-import { OUTAGE_MS } from './store.ts'
 
 const NAME = 'ticket'
 const REPLICAS = 3
+/** Well below the outage time, and above the start-up delay. */
+const READY_MS_MAX = 15_000
 /** Long enough for the kernel to free the old PID namespaces, so that the new ones get their numbers. */
 const BACK_OFF_MS = 1_000
 const LIFE_MS = 5_000
@@ -68,7 +69,7 @@ async function* play(deployment: Deployment, rounds: number): AsyncGenerator<Res
   await deployment.awaitGrants()
   await deployment.runJobs()
   await deployment.askEach({ kind: 'hand-over' }, 1)
-  await delay(OUTAGE_MS)
+  await delay(READY_MS_MAX)
   for (let round = 1; round <= rounds; round += 1) {
     // Each kind of stop follows each kind.
     yield await restart(deployment, (round - 1) % 4 < 2 ? 'SIGKILL' : 'SIGTERM')
@@ -98,7 +99,7 @@ async function restart(deployment: Deployment, signal: NodeJS.Signals): Promise<
 
 export function judgeRestarts(restarts: readonly Restart[]): readonly string[] {
   // The second bound catches a first restart that waits for the outage time.
-  const boundMs = Math.min((restarts[0]?.readyMs ?? 0) + SLACK_MS, OUTAGE_MS)
+  const boundMs = Math.min((restarts[0]?.readyMs ?? 0) + SLACK_MS, READY_MS_MAX)
   return restarts.flatMap(({ readyMs, rivals, repeats }, at) =>
     [
       readyMs > boundMs && `it took more than ${boundMs} ms`,

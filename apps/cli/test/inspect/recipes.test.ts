@@ -127,7 +127,8 @@ test('only an abandoned orphan gets the advice to release it', async () => {
     expect(await said('locks')).toContain(what)
     const why = await said('why', `left/${name}`)
     expect(why).toContain(what)
-    expect(why).not.toMatch(/release|orphan/)
+    expect(why).not.toContain('orphan')
+    expect(why.includes('To repeat a failed run: holdfast release')).toBe(name === 'nightly')
   }
 })
 

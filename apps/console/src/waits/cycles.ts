@@ -82,12 +82,23 @@ export class WaitGraph {
   /** As `waitsOf`. Without any, the other waits of its program: the task of a plain `acquire` is not known. */
   leadsOf(holder: LockReport): readonly Wait[] {
     const known = this.waitsOf(holder)
-    if (known.length > 0 || isStandby(holder) || partOf(holder)) return known
+    if (known.length > 0 || isStandby(holder)) return known
     this.#queues ??= Map.groupBy(this.#waits.keys(), rowKeyOf)
     if (isMoving(holder, this.#queues.get(rowKeyOf(holder))?.[0])) return []
     const mayBeOwn = (call: LockReport): boolean =>
-      !isStandby(call) && !call.taskHolds?.length && !(call.owner && holder.owner)
+      !isStandby(call) &&
+      !call.taskHolds?.length &&
+      !(call.owner && holder.owner) &&
+      !(partOf(holder) && rowKeyOf(call) === rowKeyOf(holder))
     return this.#waitsFor(this.#parties.callsBeside(holder).filter(mayBeOwn))
+  }
+
+  /** The holder of a slot that has itself waited longest, or else the first. Any of them could serve a caller. */
+  slowestOf(holders: readonly LockReport[]): LockReport | undefined {
+    const waitedMs = (holder: LockReport): number =>
+      this.leadsOf(holder).reduce((most, { call }) => Math.max(most, call.forMs), 0)
+    const all = holders.map((holder) => ({ holder, ms: waitedMs(holder) }))
+    return all.sort((a, b) => b.ms - a.ms)[0]?.holder
   }
 
   #waitsFor(calls: readonly LockReport[]): readonly Wait[] {

@@ -70,13 +70,12 @@ function longestPath(starts: readonly Wait[], graph: WaitGraph): Path {
   const isNew = (blocker: LockReport): boolean => !seen.has(blocker)
   for (let waits = starts; ; ) {
     const wait = waits.find((one) => blockersOf(one).some(isNew))
-    const blocker = wait && blockersOf(wait).find(isNew)
+    const blockers = wait ? blockersOf(wait).filter(isNew) : []
+    const blocker = wait && partOf(wait.call) ? graph.slowestOf(blockers) : blockers[0]
     if (wait === undefined || blocker === undefined)
       return { steps, isCircle: false, ...(waits[0] && { back: waits[0].call }) }
     seen.add(blocker)
     steps.push({ call: wait.call, blocker })
-    // The caller of a semaphore depends on no single holder.
-    if (partOf(blocker)) return { steps, isCircle: false }
     // The other waits of a busy program would lead through all of its locks.
     const own = programs.has(keyOfSession(blocker))
       ? graph.waitsOf(blocker)

@@ -1,8 +1,9 @@
-/** The sentences of `holdfast why`. They advise taking a lock only in a deadlock, or from an orphan. */
+/** The sentences of `holdfast why`. They advise taking a lock only in a deadlock, from an orphan, or for a failed job. */
 import type { LockReport } from '@holdfast/client'
 import { reservedFor } from '@holdfast/client/internal'
 import {
   type Circle,
+  isAuxiliary,
   isMoving,
   isOwn,
   type Kind,
@@ -55,11 +56,52 @@ const ENDS: Partial<Record<Kind, string>> = {
   runOnce: 'That program runs the job, or keeps others from repeating it for `atLeastMs`.',
 }
 
-export function explainSemaphore(locks: readonly LockReport[]): Explanation | undefined {
+/** The programs in one queue or semaphore that have no connection. */
+export interface Disconnected {
+  readonly first: LockReport
+  readonly programs: number
+}
+
+export function describeDisconnected(rows: readonly Disconnected[]): readonly string[] {
+  return rows.flatMap(({ first, programs }) => [
+    programs === 1
+      ? `${whose(first)} has a place at ${rowNameOf(first)}, but has died or lost its connection.`
+      : `${programs} programs have places at ${rowNameOf(first)}, but have died or lost their connections, such as ${whose(first)}.`,
+    'Such a place blocks others until its session times out, within some seconds.',
+  ])
+}
+
+export const explainSemaphore: typeof explain = (steps, path, named, survey) => {
+  const { locks } = named
   const lines = describeSemaphore(locks, PROGRAMS_MAX)
+  if (lines === undefined) return explain(steps, path, named, survey)
   const { holders = 0, slots = 0, waiting = 0 } = summaryOf(locks) ?? {}
-  const end = holders < slots && waiting === 0 ? 'A slot is free.' : IN_TURN
-  return lines && { sentences: [...lines, end] }
+  if (holders < slots && waiting === 0) return { sentences: [...lines, 'A slot is free.'] }
+  if (steps[0]?.waitsFor === undefined)
+    return { sentences: [...lines, ...describeTurn(locks, holders < slots), IN_TURN] }
+  // Without its row, the first step does not describe the semaphore again.
+  const key = rowKeyOf(steps[0].holder)
+  const contended = survey.contended.filter((row) => row.key !== key)
+  const rest = explain(steps.with(0, { ...steps[0], others: 0 }), path, named, {
+    ...survey,
+    contended,
+  })
+  return { ...rest, sentences: [...lines, ...rest.sentences] }
+}
+
+/** Adds the marker of a job whose lock is still held. */
+export function withMarker(known: Explanation, job?: LockReport, marker?: LockReport): Explanation {
+  if (job === undefined || marker === undefined) return known
+  const sentence = `A runOnce marker on ${shownName(marker)} blocks this run of the job, even if that program ends.`
+  const { advice = `To repeat a failed run: ${releaseCommand(job.resource)}` } = known
+  return { sentences: [...known.sentences, sentence], advice }
+}
+
+/** Names the caller that keeps a free slot from the others. */
+function describeTurn(locks: readonly LockReport[], hasFreeSlot: boolean): readonly string[] {
+  const inside = new Set(locks.filter((lock) => !isAuxiliary(lock)).map(keyOfSession))
+  const next = locks.find((lock) => lock.granted && !inside.has(keyOfSession(lock)))
+  return hasFreeSlot && next ? [`It is the turn of ${whose(next)}, which has no slot yet.`] : []
 }
 
 export function explain(
@@ -132,6 +174,7 @@ function describeEnd(step: Step, row: Summary | undefined): Explanation {
       sentences: [
         'The marker keeps the job from running twice within its `atLeastMs`. It blocks no later run.',
       ],
+      advice: `To repeat a failed run: ${releaseCommand(holder.resource)}`,
     }
   if (reserved !== undefined)
     return {

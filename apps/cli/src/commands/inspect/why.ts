@@ -1,8 +1,11 @@
 /** `holdfast why`: explains why a lock is blocked by following its wait-for chain. */
 import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
+import { reservedFor } from '@holdfast/client/internal'
 import {
   HOLDERS_MAX,
   isAuxiliary,
+  keyOfSession,
+  kindOf,
   type Path,
   pathFrom,
   readSemaphore,
@@ -19,9 +22,22 @@ import { type Terminal, toJson } from '../../io/terminal.ts'
 import { findLocks, untilKnown } from '../queries/find-locks.ts'
 import { connectionsOf, findSessions, isStalled } from '../queries/find-sessions.ts'
 import { waitsIfKnown } from '../queries/find-waits.ts'
-import { addressOf, type NamedLock, resolveLock } from '../queries/named-lock.ts'
+import {
+  addressOf,
+  findMarker,
+  isMarker,
+  type NamedLock,
+  resolveLock,
+} from '../queries/named-lock.ts'
 import { describeStalled } from './show.ts'
-import { explain, explainSemaphore, type Step } from './why-text.ts'
+import {
+  type Disconnected,
+  describeDisconnected,
+  explain,
+  explainSemaphore,
+  type Step,
+  withMarker,
+} from './why-text.ts'
 
 /** How many steps are shown. */
 const STEPS_MAX = 32
@@ -45,7 +61,16 @@ export async function why(cluster: Cluster, named: NamedLock, terminal: Terminal
     ...stateOf(step.holder, sessions, limitedUser),
   }))
   const { isCircle } = path
-  const holders = new Set(steps.map(({ holder }) => sessionOf(holder)))
+  const last = steps.at(-1)
+  const queues = await queuesOf(
+    cluster,
+    survey,
+    [locks[0], last?.waitsFor ?? last?.holder],
+    semaphore && locks,
+  )
+  const disconnected = await findDisconnected(cluster, queues.flat(), sessions, limitedUser)
+  const inTurn = queues.flat().filter(({ granted }) => granted)
+  const holders = new Set([...steps.map(({ holder }) => holder), ...inTurn].map(sessionOf))
   const stalled = sessions.filter(
     (one) => isStalled(one) && connectionsOf(one).some((name) => holders.has(name)),
   )
@@ -56,20 +81,75 @@ export async function why(cluster: Cluster, named: NamedLock, terminal: Terminal
         steps: detailed,
         isCircle,
         semaphore: semaphore && summaryOf(locks),
+        ...(disconnected.length > 0 && { disconnected }),
         ...(stalled.length > 0 && { stalled }),
       }),
     )
     return EXIT.ok
   }
-  const { sentences, advice } =
-    (semaphore && !isCircle && explainSemaphore(locks)) ||
-    explain(steps, path, { shown, locks }, survey)
-  // The advice is a command, which stays in one line so that it can be copied.
-  const lines = [...sentences, ...describeStalled(stalled)].flatMap((line) =>
-    wrap(line, terminal.screen),
+  const explainChain = semaphore && !isCircle ? explainSemaphore : explain
+  const marker = await markerBeside(cluster, last?.holder)
+  const { sentences, advice } = withMarker(
+    explainChain(steps, path, { shown, locks }, survey),
+    last?.holder,
+    marker,
   )
+  // The advice is a command, which stays in one line so that it can be copied.
+  const lines = [
+    ...sentences,
+    ...describeDisconnected(disconnected),
+    ...describeStalled(stalled),
+  ].flatMap((line) => wrap(line, terminal.screen))
   terminal.print([...lines, ...(advice === undefined ? [] : [advice])].join('\n'))
   return EXIT.ok
+}
+
+/** The marker of the job that this lock is held for. */
+async function markerBeside(cluster: Cluster, lock?: LockReport): Promise<LockReport | undefined> {
+  if (lock === undefined || kindOf(lock) !== 'runOnce' || isMarker(lock)) return undefined
+  return await findMarker(cluster, [addressOf(lock.resource)])
+}
+
+/** The waiting calls on the rows of these locks. For a semaphore all its locks: a caller has its turn before its slot. */
+function queuesOf(
+  cluster: Cluster,
+  { waits }: Survey,
+  ends: readonly (LockReport | undefined)[],
+  ofFirst: readonly LockReport[] | undefined,
+): Promise<(readonly LockReport[])[]> {
+  const rows = new Map(
+    ends.filter((lock) => lock !== undefined).map((lock) => [rowKeyOf(lock), lock]),
+  )
+  return Promise.all(
+    [...rows].map(([key, lock], at) => {
+      const semaphore = semaphoreOf(lock)
+      if (at === 0 && ofFirst) return ofFirst
+      if (semaphore) return readSemaphore(semaphore, (filter) => findLocks(cluster, filter))
+      return waits.map(({ call }) => call).filter((call) => rowKeyOf(call) === key)
+    }),
+  )
+}
+
+/** The programs whose locks only wait for the end of their sessions. */
+async function findDisconnected(
+  cluster: Cluster,
+  locks: readonly LockReport[],
+  sessions: readonly SessionReport[],
+  limitedUser: string | undefined,
+): Promise<readonly Disconnected[]> {
+  const without = (all: readonly LockReport[], known: readonly SessionReport[]): LockReport[] => {
+    const open = new Set(known.flatMap(connectionsOf))
+    return all.filter((lock) => !open.has(sessionOf(lock)))
+  }
+  const isSeen = (lock: LockReport): boolean =>
+    !lock.orphan && !reservedFor(lock) && !isHidden(lock, limitedUser)
+  const unlisted = without(locks.filter(isSeen), sessions)
+  // A program may have connected since the sessions were read.
+  const gone = unlisted.length === 0 ? [] : without(unlisted, await findSessions(cluster))
+  return [...Map.groupBy(gone, rowKeyOf).values()].map((all) => ({
+    first: all[0] as LockReport,
+    programs: new Set(all.map(keyOfSession)).size,
+  }))
 }
 
 type Blocker = Omit<Step, 'isConnected' | 'isHidden'>
@@ -85,11 +165,12 @@ function follow(
   const starts = waits.filter(({ call }) => rowKeyOf(call) === key)
   const ofWaiters = pathFrom(starts, graph, circles)
   const holders = locks.filter((lock) => (lock.granted ?? 'NL') !== 'NL' && !isAuxiliary(lock))
-  const [holder] = holders.toSorted((a, b) => b.forMs - a.forMs)
+  holders.sort((a, b) => b.forMs - a.forMs)
+  // The command may name a single slot, whose holder the path of the waiters need not pass.
+  const isSlot = holders[0] !== undefined && semaphoreOf(holders[0]) !== undefined
+  const holder = isSlot ? graph.slowestOf(holders) : holders[0]
   const others = holders.length - 1
-  if (holder && semaphoreOf(holder) && !ofWaiters.isCircle)
-    return { steps: [{ holder, others }], isCircle: false }
-  if (ofWaiters.steps.length > 0 || holder === undefined)
+  if (holder === undefined || (isSlot ? ofWaiters.isCircle : ofWaiters.steps.length > 0))
     return { ...ofWaiters, steps: stepsOf(ofWaiters, graph, survey) }
   // A deadlock of other tasks of its program does not block this holder.
   const path = pathFrom(
@@ -143,6 +224,11 @@ function stateOf(
   if (holder.orphan === true) return { isConnected: false }
   if (sessions.some((one) => connectionsOf(one).includes(sessionOf(holder))))
     return { isConnected: true }
-  const isHidden = limitedUser !== undefined && holder.program?.user === undefined
-  return isHidden ? { isConnected: true, isHidden } : { isConnected: false }
+  return isHidden(holder, limitedUser)
+    ? { isConnected: true, isHidden: true }
+    : { isConnected: false }
+}
+
+function isHidden(lock: LockReport, limitedUser: string | undefined): boolean {
+  return limitedUser !== undefined && lock.program?.user === undefined
 }

@@ -14,7 +14,7 @@ import type {
   ResourceAddress,
   ResourceName,
 } from '@holdfast/client'
-import { reservedFor } from '@holdfast/client/internal'
+import { markerName, reservedFor } from '@holdfast/client/internal'
 import { isAuxiliary, kindOf, semaphoreOf, shownName, WEB_ROOT } from '@holdfast/console/internal'
 import { Fault, readName, writeName, writeResource } from '@holdfast/lock-engine/internal/script'
 import { ExitError, usageError } from '../../io/exit-code.ts'
@@ -43,8 +43,6 @@ interface ResolveOptions {
   readonly mayGuess?: boolean
   /** Also takes the name of a semaphore, and that of a `runOnce` job for its marker. */
   readonly withRecipes?: boolean
-  /** Takes only the latter. */
-  readonly withJobs?: boolean
 }
 
 /** How many names an error suggests. */
@@ -55,7 +53,7 @@ export async function resolveLock(
   cluster: Cluster,
   named: NamedLock,
   terminal: Terminal,
-  { mayGuess = !terminal.json, withRecipes = false, withJobs = false }: ResolveOptions = {},
+  { mayGuess = !terminal.json, withRecipes = false }: ResolveOptions = {},
 ): Promise<ResolvedLock> {
   const typed = named.names.filter((name, at) => name !== '>' || at % 2 === 0).join(' > ')
   const isInSpace = ({ space }: ResourceName): boolean =>
@@ -66,21 +64,24 @@ export async function resolveLock(
   if (literal === undefined) return theOnly(printed, typed)
   const lock = await candidates.lockOn(literal)
   if (lock !== undefined) {
-    for (const other of printed) offer('There is another lock', other, terminal)
+    offer('There is another lock', printed, terminal)
     return toResolved(lock.resource)
   }
   if (printed.length > 0) return theOnly(printed, typed)
   const asTyped = [literal, ...candidatesOf(typed).filter(isInSpace).map(addressOf)]
   const web = await findWebLock(cluster, asTyped)
   if (web !== undefined) return { resource: addressOf(web.resource), shown: shownName(web) }
-  const { same, parts } = await findSimilar(cluster, typed)
+  const marker = withRecipes ? await findMarker(cluster, asTyped) : undefined
+  if (marker !== undefined) return toResolved(marker.resource)
+  const { same, parts, tickets } = await findSimilar(cluster, typed)
   const isGuessing = mayGuess && named.space === undefined
-  const wanted = parts.filter((part) => withRecipes || (withJobs && isMarker(part)))
-  const recipe = recipeAmong(wanted, typed, named, isGuessing && same.length === 0)
+  const recipe = withRecipes && recipeAmong(parts, typed, named, isGuessing && same.length === 0)
   if (recipe) return recipe
   if (isGuessing && same.length > 0) return theOnly(same, typed)
-  for (const other of same.slice(0, OFFERED_MAX)) offer('There is a lock', other, terminal)
-  offerSlot(parts, typed, terminal)
+  offer('There is a lock', same, terminal)
+  offer('There is a hand-over ticket', tickets, terminal)
+  if (withRecipes) offer('There is a semaphore or a job', recipesOf(parts), terminal)
+  else offerSlot(parts, typed, terminal)
   return freeLock(candidates, literal, named, typed)
 }
 
@@ -137,6 +138,19 @@ async function findWebLock(
   return undefined
 }
 
+/** Asks for the exact name, because that of a long job's marker is a digest. */
+export async function findMarker(
+  cluster: Cluster,
+  jobs: readonly ResourceAddress[],
+): Promise<LockReport | undefined> {
+  const candidates = new NameCandidates(cluster)
+  for (const job of jobs) {
+    const lock = await candidates.lockOn({ ...job, name: markerName(job.name) })
+    if (lock !== undefined && isMarker(lock)) return lock
+  }
+  return undefined
+}
+
 /** Every resource that would print as `typed`. A name may itself contain `/`, ` > ` or `\x`. */
 function candidatesOf(typed: string): readonly ResourceName[] {
   const candidates = new Map<string, ResourceName>()
@@ -170,19 +184,30 @@ function resourceOf(words: readonly string[], read: typeof readName): ResourceNa
   }
 }
 
-/** The resources whose names end in `typed`, and the locks of recipes of that name. */
+/** The resources whose names end in `typed`, the locks of recipes of that name, and the tickets that may be its slots. */
 async function findSimilar(
   cluster: Cluster,
   typed: string,
-): Promise<{ readonly same: readonly ResourceName[]; readonly parts: readonly LockReport[] }> {
+): Promise<
+  Record<'same' | 'tickets', readonly ResourceName[]> & { readonly parts: readonly LockReport[] }
+> {
   const endsSo = ({ space, path = [], name }: ResourceName): boolean =>
     space !== '' && ` > ${[...path, name].map(writeName).join(' > ')}`.endsWith(` > ${typed}`)
   const isSame = ({ resource }: LockReport): boolean => endsSo(resource)
   const isPart = (lock: LockReport): boolean =>
     !isSame(lock) && (endsSo(recipeOf(lock)) || writeResource(recipeOf(lock)) === typed)
-  const isWanted = (lock: LockReport): boolean => isSame(lock) || isPart(lock)
+  const isTicket = (lock: LockReport): boolean => {
+    const whole = { ...lock.resource, name: lock.resource.name.replace(/\/\d+$/, '') }
+    const isNamed = endsSo(whole) || writeResource(whole) === typed
+    return isNamed && !isSame(lock) && reservedFor(lock) === 'a hand-over ticket'
+  }
+  const isWanted = (lock: LockReport): boolean => isSame(lock) || isPart(lock) || isTicket(lock)
   const all = await findLocks(cluster, searchFor(typed), { isWanted })
-  return { same: resourcesOf(all.filter(isSame)), parts: all.filter(isPart) }
+  return {
+    same: resourcesOf(all.filter(isSame)),
+    parts: all.filter(isPart),
+    tickets: resourcesOf(all.filter(isTicket)),
+  }
 }
 
 export function isMarker(lock: LockReport): boolean {
@@ -210,7 +235,7 @@ function recipeAmong(
   const found = exact.length === 0 && mayGuess ? parts : exact
   const [first] = found
   if (first === undefined) return undefined
-  const whole = theOnly(resourcesOf(found.map((lock) => ({ resource: recipeOf(lock) }))), typed)
+  const whole = theOnly(recipesOf(found), typed)
   const semaphore = semaphoreOf(first)
   return semaphore ? { ...whole, semaphore } : toResolved(first.resource)
 }
@@ -243,14 +268,20 @@ function theOnly(resources: readonly ResourceName[], typed: string): ResolvedLoc
   throw usageError([`${typed} fits ${resources.length} locks. Name one, such as:`, ...offered])
 }
 
-function offerSlot(parts: readonly LockReport[], typed: string, terminal: Terminal): void {
-  const slot = parts.find((lock) => semaphoreOf(lock) && !isAuxiliary(lock))
-  if (slot) offer(`${typed} is a semaphore. It has a slot`, slot.resource, terminal)
+function recipesOf(parts: readonly LockReport[]): readonly ResourceName[] {
+  return resourcesOf(parts.map((lock) => ({ resource: recipeOf(lock) })))
 }
 
-function offer(lead: string, other: ResourceName, terminal: Terminal): void {
-  const resource = typedName(other)
-  terminal.tell(`${lead} on ${writeResource(other)}. Name it as: ${resource}`, { resource })
+function offerSlot(parts: readonly LockReport[], typed: string, terminal: Terminal): void {
+  const slot = parts.find((lock) => semaphoreOf(lock) && !isAuxiliary(lock))
+  if (slot) offer(`${typed} is a semaphore. It has a slot`, [slot.resource], terminal)
+}
+
+function offer(lead: string, others: readonly ResourceName[], terminal: Terminal): void {
+  for (const other of others.slice(0, OFFERED_MAX)) {
+    const resource = typedName(other)
+    terminal.tell(`${lead} on ${writeResource(other)}. Name it as: ${resource}`, { resource })
+  }
 }
 
 function toResolved(resource: ResourceName): ResolvedLock {

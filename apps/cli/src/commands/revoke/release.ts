@@ -1,4 +1,4 @@
-/** `holdfast release`: revokes one lock from all its holders, frees its orphans, and removes the markers of its job. */
+/** `holdfast release`: revokes one lock or semaphore from all its holders, frees its orphans, and removes the markers of its job. */
 import {
   CallRefusedError,
   type Cluster,
@@ -7,7 +7,15 @@ import {
   type SessionReport,
 } from '@holdfast/client'
 import { markerName, reservedFor } from '@holdfast/client/internal'
-import { nameOfSession, sessionOf } from '@holdfast/console/internal'
+import {
+  isAuxiliary,
+  keyOfSession,
+  nameOfSession,
+  readSemaphore,
+  semaphoreOf,
+  sessionOf,
+  shownName,
+} from '@holdfast/console/internal'
 import { writeResource } from '@holdfast/lock-engine/internal/script'
 import { confirm } from '../../io/confirm.ts'
 import { EXIT, usageError } from '../../io/exit-code.ts'
@@ -16,14 +24,16 @@ import { idOf } from '../inspect/locks-table.ts'
 import { whoHas, whose } from '../inspect/show.ts'
 import { findLocks } from '../queries/find-locks.ts'
 import { connectionsOf, readSessions } from '../queries/find-sessions.ts'
-import { isMarker, type NamedLock, resolveLock } from '../queries/named-lock.ts'
+import { isMarker, type NamedLock, type ResolvedLock, resolveLock } from '../queries/named-lock.ts'
 import {
   ACK_TIMEOUT_MS,
   assertReason,
   describeOrphans,
+  type Find,
   listTargets,
   namesOf,
   REVOKE_TIMEOUT_MS,
+  type RevocationTargets,
   type RevokeFlags,
   reportStillHeld,
   whileHeld,
@@ -43,22 +53,19 @@ export async function release(
   terminal: Terminal,
 ): Promise<number> {
   assertReason(reason)
-  const how = { mayGuess: false, withJobs: true }
-  const { resource, shown } = await resolveLock(cluster, named, terminal, how)
-  const find = (): Promise<readonly LockReport[]> => findWithMarkers(cluster, resource)
-  const taken = await listTargets(find)
+  const how = { mayGuess: false, withRecipes: true }
+  const resolved = await resolveLock(cluster, named, terminal, how)
+  const { resource, shown, semaphore } = resolved
+  const { taken, find } = await targetsOf(cluster, resolved)
   if (taken.locks.length === 0) {
     terminal.tell(`no program holds ${shown}`, { event: 'free' })
     return EXIT.ok
   }
-  const who = taken.locks.map((lock) => `  ${whoHas(lock)}`)
-  if (force !== true) {
-    const sentence = taken.locks.every(reservedFor)
-      ? 'the lock is reserved, and that ends by itself. Only --force takes it from'
-      : 'the lock is held, and its program may still use it: add --force to take it from'
-    throw usageError([sentence, ...who])
-  }
-  const name = namesOf(taken.locks.slice(0, 1))
+  const main = taken.locks.filter((lock) => !semaphoreOf(lock) || !isAuxiliary(lock))
+  const listed = main.length > 0 ? main : taken.locks
+  const who = listed.map((lock) => `  ${semaphore ? `${shownName(lock)}: ` : ''}${whoHas(lock)}`)
+  if (force !== true) throw usageError([whyForce(listed, resolved), ...who])
+  const name = semaphore ? shown : namesOf(listed.slice(0, 1))
   const again = taken.locks.some(isMarker) ? '\nThe job can then run again.' : ''
   terminal.tell(`This takes ${name} from\n${who.join('\n')}${again}`, { event: 'asked' })
   if (yes !== true) await confirm(terminal)
@@ -77,6 +84,35 @@ export async function release(
   const fields = { event: 'free', orphans: orphans.map((one) => one.resource) }
   terminal.tell(`done: the holders have lost ${name}${rest}`, fields)
   return EXIT.ok
+}
+
+function whyForce(locks: readonly LockReport[], { shown, semaphore }: ResolvedLock): string {
+  if (semaphore) return `${shown} is a semaphore: name one slot, or add --force to take all from`
+  return locks.every(reservedFor)
+    ? 'the lock is reserved, and that ends by itself. Only --force takes it from'
+    : 'the lock is held, and its program may still use it: add --force to take it from'
+}
+
+/** A slot goes with its holder's permit, without which no other caller would ask for it. */
+async function targetsOf(
+  cluster: Cluster,
+  { resource, semaphore: named }: ResolvedLock,
+): Promise<{ readonly taken: RevocationTargets; readonly find: Find }> {
+  const findOwn: Find = () => findWithMarkers(cluster, resource)
+  const own = await listTargets(findOwn)
+  const slot = own.locks.find((lock) => semaphoreOf(lock) && !isAuxiliary(lock))
+  const semaphore = named ?? (slot && semaphoreOf(slot))
+  if (semaphore === undefined) return { taken: own, find: findOwn }
+  const find: Find = () => readSemaphore(semaphore, (filter) => findLocks(cluster, filter))
+  const all = await listTargets(find)
+  if (named || slot === undefined) return { taken: all, find }
+  const unit = BigInt(slot.resource.name.slice(semaphore.name.length + 1))
+  const isPermit = (lock: LockReport): boolean =>
+    keyOfSession(lock) === keyOfSession(slot) &&
+    lock.range !== undefined &&
+    lock.range.start <= unit &&
+    unit <= lock.range.end
+  return { taken: { locks: [slot, ...all.locks.filter(isPermit)] }, find }
 }
 
 async function findWithMarkers(

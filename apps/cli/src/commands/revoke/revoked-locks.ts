@@ -25,7 +25,8 @@ export interface RevokeFlags {
   readonly yes?: boolean
 }
 
-type Find = () => Promise<readonly LockReport[]>
+/** Lists the locks among which the revoked ones are. */
+export type Find = () => Promise<readonly LockReport[]>
 
 /** The granted locks that the operator has seen. */
 export interface RevocationTargets {

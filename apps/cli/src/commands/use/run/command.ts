@@ -26,6 +26,10 @@ export function addRun(program: Command, onExitCode: (code: number) => void): vo
     .option('--start <offset>', 'the first byte to lock (default 0); implies --fcntl')
     .option('--length <bytes>', 'how many bytes to lock (default: to the end); implies --fcntl')
     .option('--space <name>', 'the lockspace (default: "default"; with --fcntl: "files")')
+    .option(
+      '--name <holder>',
+      "the holder's name in locks, why and the console (default: that of the command)",
+    )
     .option('-s, --shared', 'share the lock with other shared ones (mode PR)')
     .option('-x, --exclusive', 'share the lock with nobody (mode EX), which is the default')
     .option('-m, --mode <mode>', 'NL, CR, CW, PR, PW or EX (default EX)')

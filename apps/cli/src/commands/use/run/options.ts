@@ -15,6 +15,8 @@ export interface RunFlags {
   readonly start?: string
   readonly length?: string
   readonly space?: string
+  /** That of the holder, not of the lock. */
+  readonly name?: string
   readonly mode?: string
   readonly shared?: boolean
   readonly exclusive?: boolean

@@ -41,6 +41,7 @@ export async function run(request: RunRequest): Promise<number> {
   const launch = withExactBytes(command, (sentence) =>
     terminal.tell(sentence, { event: 'warning' }),
   )
+  const holder = holderName(command, flags.name)
   const given = readRunFlags(request.name, flags)
   using file = given.inodeOf === undefined ? undefined : await openToLock(given.inodeOf)
   const options = file === undefined ? given : { ...given, name: file.name, wholeName: file.name }
@@ -52,7 +53,7 @@ export async function run(request: RunRequest): Promise<number> {
   let isGranted = false
   let deaf: NodeJS.Timeout | undefined
   try {
-    const wanted = { name, holder: holderName(command), options, access, terminal, signal }
+    const wanted = { name, holder, options, access, terminal, signal }
     const { cluster, lock, hasBackup } = await waitForLock(wanted)
     isGranted = true
     if (isVerbose) reportGranted(terminal, lock, hasBackup)
@@ -174,8 +175,8 @@ function interruptible(...names: readonly NodeJS.Signals[]): {
 
 /** Maps an error to a message and an exit code. */
 function explain(error: unknown, name: string, options: RunOptions): unknown {
-  const { space, busyCode, slots, inodeOf } = options
-  const whereToLook = lookAt(slots === undefined ? name : `${name}/1`, space)
+  const { space, busyCode, inodeOf } = options
+  const whereToLook = lookAt(name, space)
   const because = (sentence: string, exitCode: number): ExitError =>
     new ExitError(sentence, { exitCode, cause: error })
   if (error instanceof NotGranted) {

@@ -11,7 +11,7 @@ import (
 // unless a node has died meanwhile: ask [Lock.Mode] and [Lock.Range].
 // The options may be nil.
 //
-// When the context ends, Convert cancels the conversion and returns at once.
+// When the context ends, Convert cancels the conversion and returns.
 // A grant may cross with that, so [Lock.Mode] can still change afterwards.
 // The next Convert waits until that is decided.
 func (l *Lock) Convert(ctx context.Context, mode Mode, options *ConvertOptions) error {
@@ -59,9 +59,10 @@ func (l *Lock) convert(ctx context.Context, mode Mode, o ConvertOptions, own *re
 	}
 	m := &message{Kind: "convert", Lock: l.id, Mode: mode, NoQueue: o.Try, Invalidate: o.Invalidate}
 	m.Holds, m.Inferred = holds, inferred
+	m.limitBy(ctx)
 	result := l.startConversion(m, o, own)
 	c.mu.Unlock()
-	err := await(ctx, result)
+	err := m.await(ctx, result)
 	c.withdraw(m)
 	if err != nil {
 		return err

@@ -1,12 +1,14 @@
 package holdfast
 
 import (
+	"context"
 	"errors"
 	"fmt"
 )
 
 // Test for these errors with [errors.Is]. A call whose context has ended wraps
-// the error of that context.
+// the error of that context. After a deadline it also matches either [ErrBusy]
+// or [ErrUnavailable].
 var (
 	// ErrLost matches each [LostError].
 	ErrLost = errors.New("lost")
@@ -22,8 +24,10 @@ var (
 	ErrInDoubt = errors.New("in doubt until the agent answers; call Confirm")
 	// ErrUnlocked means that the program has given the lock back.
 	ErrUnlocked = errors.New("unlocked already")
-	// ErrBusy means that a try would have had to wait.
+	// ErrBusy means that a holder or an earlier waiter was in the way of a try, or until the deadline.
 	ErrBusy = errors.New("busy")
+	// ErrUnavailable means that the cluster could not grant in time. The name may be free.
+	ErrUnavailable = errors.New("cluster unavailable")
 	// ErrDeadlock means that the call would have waited for ever.
 	ErrDeadlock = errors.New("deadlock; unlock and begin again")
 	// ErrRefused means a wrong call or token, a missing right, or a limit.
@@ -74,6 +78,29 @@ func (b both) Is(target error) bool { return errors.Is(b.first, target) }
 func (b both) As(target any) bool   { return errors.As(b.first, target) }
 func (b both) Unwrap() error        { return b.second }
 
+// A timeout is the agent's word on why a wait has lasted until its deadline.
+type timeout struct {
+	isBusy bool
+	detail string
+}
+
+func (t *timeout) kind() error {
+	if t.isBusy {
+		return ErrBusy
+	}
+	return ErrUnavailable
+}
+
+func (t *timeout) Error() string {
+	text := both{t.kind(), context.DeadlineExceeded}.Error()
+	if t.detail == "" {
+		return text
+	}
+	return text + ": " + t.detail
+}
+func (t *timeout) Is(target error) bool { return target == t.kind() }
+func (t *timeout) Unwrap() error        { return context.DeadlineExceeded }
+
 // forCaller translates the end of a connection for a caller who had no lock yet.
 func forCaller(err error) error {
 	lost, ok := err.(*LostError)
@@ -98,8 +125,8 @@ func (r *reply) failure() error {
 			return fmt.Errorf("%w: %s", ErrDeadlock, r.Reason)
 		}
 		return ErrDeadlock
-	case "timed-out": // The client sends no timeoutMs, so only a run can end so.
-		return ErrTooLate
+	case "timed-out":
+		return &timeout{r.Code != "unavailable", r.Reason}
 	case "unlocked":
 		return ErrUnlocked
 	case "lost":
@@ -114,5 +141,12 @@ func describe(verb, name string, err error) error {
 	if err == nil {
 		return nil
 	}
+	if _, isExplained := err.(*timeout); !isExplained && isOutage(err) {
+		err = both{ErrUnavailable, err}
+	}
 	return fmt.Errorf("holdfast: %s %q: %w", verb, name, err)
+}
+
+func isOutage(err error) bool {
+	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, ErrUnreachable) || err == ErrTooLate
 }

@@ -28,6 +28,7 @@ type message struct {
 	UseValue   bool    `json:"useValue,omitempty"`
 	Invalidate bool    `json:"invalidate,omitempty"`
 	NoQueue    bool    `json:"noQueue,omitempty"`
+	TimeoutMs  int64   `json:"timeoutMs,omitempty"`
 	AnyOrder   bool    `json:"anyOrder,omitempty"`
 	Notify     bool    `json:"notify,omitempty"`
 	Alone      bool    `json:"alone,omitempty"`

@@ -7,6 +7,12 @@ import (
 	"time"
 )
 
+const (
+	// How long after its deadline a call waits to learn whether the lock was busy.
+	reasonPatience = 250 * time.Millisecond
+	timeoutMax     = 240 * time.Hour
+)
+
 // errCrowded means that the agent has no room for another waiting call.
 var errCrowded = errors.New("crowded")
 
@@ -40,13 +46,18 @@ func (c *connection) request(ctx context.Context, name string, m message) (*Lock
 		blocking: make(chan Mode, 1), turn: make(chan struct{}, 1), done: make(chan struct{}),
 	}
 	m.Holds, m.Inferred = l.holds(ctx)
-	waits := !m.NoQueue
+	waits, probe := !m.NoQueue, m
+	// The agent finds no deadlock for a slot with a timeout, so a try tells afterwards whether it was busy.
+	mustProbe := waits && m.Kind == "slot" && m.Holds != ""
 	c.mu.Lock()
 	m.Scoped = c.revision >= 4 // The agent keeps each lost lock until its unlock.
 	// Near the agent's limit a request polls. To wait for room could hang: all
 	// the others may be waiting for a lock that this caller holds.
 	isCrowded := m.Kind == "request" && len(c.calls) >= c.callsMax*9/10
 	m.NoQueue = m.NoQueue || isCrowded
+	if !mustProbe {
+		m.limitBy(ctx)
+	}
 	l.newContext()
 	c.serial++
 	l.id, m.Lock, c.locks[c.serial] = c.serial, c.serial, l
@@ -57,15 +68,51 @@ func (c *connection) request(ctx context.Context, name string, m message) (*Lock
 		return l.settleRequest(r)
 	})
 	c.mu.Unlock()
-	err := await(ctx, result)
+	err := m.await(ctx, result)
 	if err == nil {
 		err = l.confirm(ctx) // The grant may have come after the deadline.
 	}
-	if err != nil {
-		l.release(message{})
-		return nil, err
+	if err == nil {
+		return l, nil
 	}
-	return l, nil
+	l.release(message{})
+	if mustProbe && err == context.DeadlineExceeded && c.isDenied(name, probe) {
+		err = &timeout{isBusy: true}
+	}
+	return nil, err
+}
+
+func (c *connection) isDenied(name string, m message) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), reasonPatience)
+	defer cancel()
+	m.NoQueue = true
+	l, err := c.request(ctx, name, m)
+	if err == nil {
+		l.release(message{})
+	}
+	return err == ErrBusy
+}
+
+// limitBy lets the cluster end the wait at the deadline, so that it says why.
+func (m *message) limitBy(ctx context.Context) {
+	deadline, _ := ctx.Deadline()
+	if left := time.Until(deadline); left > 0 && left < timeoutMax && !m.NoQueue {
+		m.TimeoutMs = left.Milliseconds() + 1
+	}
+}
+
+// await waits a little beyond the deadline for the reason of a timeout.
+func (m *message) await(ctx context.Context, result <-chan error) error {
+	err := await(ctx, result)
+	if err != context.DeadlineExceeded || m.TimeoutMs == 0 {
+		return err
+	}
+	late, cancel := context.WithTimeout(context.Background(), reasonPatience)
+	defer cancel()
+	if reason, ok := await(late, result).(*timeout); ok {
+		return reason
+	}
+	return err
 }
 
 func (l *Lock) settleRequest(r *reply) error {

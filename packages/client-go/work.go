@@ -53,7 +53,11 @@ func (c *Client) RunOnce(ctx context.Context, name string, o RunOnceOptions, job
 	m.AtLeastMs, m.DueAt, m.Scoped = &atLeast, o.DueAt.UnixMilli(), true
 	m.TakeOver, m.LeaveMark, m.ReturnEarly = o.TakeOver, true, o.ReturnEarly
 	lock, err := c.acquire(ctx, name, m)
-	if errors.Is(err, ErrBusy) {
+	deadline, isLimited := ctx.Deadline()
+	if _, isLate := err.(*timeout); isLate && (!isLimited || time.Now().Before(deadline)) {
+		err = ErrTooLate
+	}
+	if err == ErrBusy {
 		return false, nil
 	} else if err != nil {
 		return false, describe("run", name, err)

@@ -22,8 +22,8 @@ const server = createServer(async ({ url = '' }, response) => {
   try {
     response.end(`${await addItem(cart, item, gone.signal)}\n`)
   } catch (error) {
-    // 409: somebody else has the cart. 503: the cluster has no majority, or the lock was lost.
-    const status = LockTimeoutError.is(error) && cluster.canGrant ? 409 : 503
+    // 409: somebody else has the cart. 503: the cluster is unavailable, or the lock was lost.
+    const status = LockTimeoutError.is(error) && error.reason === 'busy' ? 409 : 503
     response.writeHead(status, { 'retry-after': '1' }).end(`${error}\n`)
   }
 })

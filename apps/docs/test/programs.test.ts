@@ -291,6 +291,8 @@ test('http-service.ts: answers 503 in time when the cluster has no majority', as
   }
   const url = `http://127.0.0.1:${port}/cart/lamp`
   const post = (): Promise<Response> => fetch(url, { method: 'POST' })
-  // For a moment, the service takes the silence of the last node for a busy cart, and says 409.
-  await expect.poll(async () => (await post()).status).toBe(503)
+  // The last node grants until its lease has run out.
+  let { status } = await post()
+  while (status === 200) ({ status } = await post())
+  expect(status).toBe(503)
 })

@@ -39,7 +39,13 @@ export { createRoutedSession, type RoutedSession } from './machine/session-machi
 export { describeAwaited, visible, wordsOfProgram } from './model/describe.ts'
 export type { EndReason, LockEnd, SessionEnd } from './model/end-reasons.ts'
 export type { ClientLimits } from './model/limits.ts'
-export { clientLimits, isClientLimits, LONG_BLOCK_MS, REVOKED_MAX } from './model/limits.ts'
+export {
+  clientLimits,
+  isClientLimits,
+  LONG_BLOCK_MS,
+  REVOKED_MAX,
+  TIMEOUT_MS_MAX,
+} from './model/limits.ts'
 export type {
   AwaitedSession,
   AwaitedSessions,

@@ -1,3 +1,4 @@
+import { LockTimeoutError } from '@holdfast/client'
 import { messageOf } from '@holdfast/primitives/internal'
 import type { CompletionEvent } from '@holdfast/session/internal'
 import { hexOfBytes } from './hex.ts'
@@ -6,7 +7,6 @@ import type { CallResult } from './types.ts'
 /** By the `code` of the client's errors. */
 const FAILURES: Readonly<Record<string, CallResult>> = {
   'lock-denied': { outcome: 'denied' },
-  'lock-timed-out': { outcome: 'timed-out' },
   'lock-deadlock': { outcome: 'deadlock' },
   'lock-lost': { outcome: 'lost' },
   'lock-quota': { outcome: 'refused', code: 'quota' },
@@ -15,6 +15,8 @@ const FAILURES: Readonly<Record<string, CallResult>> = {
 
 /** Converts the error of a recipe to the fields of a protocol line. */
 export function failureOf(error: unknown): CallResult {
+  if (LockTimeoutError.is(error))
+    return { outcome: 'timed-out', code: error.reason, reason: error.message }
   const { code = '', cycle } = (error ?? {}) as { code?: string; cycle?: string }
   return { outcome: 'refused', ...FAILURES[code], reason: cycle ?? messageOf(error) }
 }

@@ -63,7 +63,7 @@ export interface CallResult {
   readonly about?: string | undefined
   readonly count?: number | undefined
   readonly reason?: string | undefined
-  readonly code?: RefusalCode | undefined
+  readonly code?: RefusalCode | 'busy' | 'unavailable' | undefined
 }
 
 /** A granted lock of any program. */

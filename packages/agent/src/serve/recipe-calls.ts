@@ -61,9 +61,9 @@ export class RecipeCalls {
     const { kind, params } = open.line
     const [key, run] = [open.lock ?? open, new RecipeRun(this.#session, open, emit)]
     this.#runs.set(key, run)
-    // The others have timeouts of their own, whose errors name the holder.
+    // The others have timeouts of their own, whose errors name the holder. No holder is in the way of these.
     const timeoutMs = ['leader', 'holders', 'in-use'].includes(kind) && params['timeoutMs']
-    const giveUp = (): void => run.withdraw({ outcome: 'timed-out' })
+    const giveUp = (): void => run.withdraw({ outcome: 'timed-out', code: 'unavailable' })
     const stopTimer = typeof timeoutMs === 'number' ? waitByTimer(timeoutMs, giveUp) : undefined
     const result = await this.#asTask(open, run).catch(failureOf)
     stopTimer?.()

@@ -1,7 +1,8 @@
 /** Submits a program's call to its session. */
 import { SessionClosedError } from '@holdfast/client'
-import type { Session } from '@holdfast/client/internal'
-import type { LockCall } from '@holdfast/session/internal'
+import { judge, RETRY_MS, type Session } from '@holdfast/client/internal'
+import type { LockCall, ResourceName } from '@holdfast/session/internal'
+import { delay } from '@holdfast/transport/timers'
 import { callResultOf } from '../lines/call-result.ts'
 import { endCauseOf } from '../lines/end-cause.ts'
 import type { CallResult } from '../lines/types.ts'
@@ -16,6 +17,14 @@ const DEFAULTS: Readonly<Record<string, object>> = {
   convert: { noQueue: false, queueFair: false, useValue: false },
 }
 
+/** A lock's latest call. While the agent withholds its `result`, any further call on that lock releases it. */
+interface Attempt {
+  result?: CallResult | undefined
+  end(result: CallResult): void
+}
+
+const attempts = new WeakMap<ProgramLock, Attempt>()
+
 /** `emit` receives the call's completion, and later events of the lock that it grants. */
 export function makeCall(session: Session, recipes: RecipeCalls, open: OpenCall, emit: Emit): void {
   if (recipes.take(open, emit)) return
@@ -25,22 +34,48 @@ export function makeCall(session: Session, recipes: RecipeCalls, open: OpenCall,
     void askNode(session, open).then(end)
     return
   }
-  const call = session.nextNumber()
+  const [before, attempt]: [Attempt | undefined, Attempt] = [attempts.get(lock), { end }]
+  attempts.set(lock, attempt)
+  if (before?.result) before.end(before.result)
+  const number = session.nextNumber()
   // The recipes number their locks by the same counter.
-  if (lock.first === open) lock.number = call
+  if (lock.first === open) lock.number = number
+  const call = lockCallOf(open, lock, number)
+  const isLatest = (): boolean => attempts.get(lock) === attempt && session.ended === undefined
+  const onCompleted = async (result: CallResult): Promise<void> => {
+    const isBlocked = result.outcome === 'denied' || result.outcome === 'timed-out'
+    if (!isBlocked || !isLatest() || !('noQueue' in call)) return end(result)
+    attempt.result = result
+    const { mode, range, anyOrder, noQueue } = call
+    const blocked = { session, resource: pathOf(lock), mode, range, anyOrder, own: lock.number }
+    const { reason: code, detail: reason } = await judge(blocked, !noQueue)
+    const isAgain = noQueue && code === 'unavailable'
+    if (!noQueue || isAgain) attempt.result = { ...result, outcome: 'timed-out', code, reason }
+    if (isAgain) await delay(RETRY_MS)
+    if (!isLatest()) return
+    attempts.delete(lock)
+    if (isAgain) makeCall(session, recipes, open, emit)
+    else end(attempt.result)
+  }
   session.call(
-    lockCallOf(open, lock, call),
+    call,
     {
       resource: lock.resource,
       heardBlocking: (mode) => emit({ kind: 'blocking', lock, mode }),
       heardUnlocked: () => emit({ kind: 'unlocked', lock }),
       heardLost: (why) => emit({ kind: 'lost', lock, why: endCauseOf(why) }),
     },
-    (completion) => end(callResultOf(completion)),
+    (completion) => void onCompleted(callResultOf(completion)),
     holds && {
       waiter: { holds: recipes.numbersOf(holds), inferredSince: inferredSince(open.line) },
     },
   )
+}
+
+function pathOf({ resource, parent }: ProgramLock): ResourceName {
+  if (parent === undefined) return resource
+  const { path = [], name } = pathOf(parent)
+  return { ...resource, path: [...path, name] }
 }
 
 function lockCallOf(open: OpenCall, lock: ProgramLock, call: number): LockCall {

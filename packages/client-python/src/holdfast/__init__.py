@@ -10,7 +10,7 @@ The program uses the agent at the socket `HOLDFAST_AGENT`, or starts `COMMAND` a
 import os
 import shutil
 
-from ._errors import LockBusy, LockDeadlock, LockError, LockLost
+from ._errors import LockBusy, LockDeadlock, LockError, LockLost, LockUnavailable
 from ._held import AsyncHeld, Held
 from ._lock import lock
 from ._program import configure
@@ -43,6 +43,7 @@ __all__ = [
     "LockDeadlock",
     "LockError",
     "LockLost",
+    "LockUnavailable",
     "configure",
     "follow",
     "holders",

@@ -14,7 +14,15 @@ class LockError(Exception):
 
 
 class LockBusy(LockError):
-    """The call timed out: another program had the lock, or the cluster could not grant."""
+    """The call timed out. `reason` is `busy` if a holder or waiter was in the way."""
+
+    __module__ = "holdfast"
+    #: True if the call was not to wait, or its job has run elsewhere.
+    _is_denied = False
+
+
+class LockUnavailable(LockBusy):
+    """The call timed out because the cluster could not grant. `reason` is `unavailable`."""
 
     __module__ = "holdfast"
 
@@ -47,11 +55,18 @@ def failure(
 ) -> LockError:
     """The error for an answer that is no success. None stands for no answer in time."""
     error: LockError
-    reason = "no-answer" if answer is None else answer.get("outcome") or answer.get("reason")
-    if answer is None:
-        error = LockBusy(f"the lock {name!r} was not {verb} in time: the cluster gives no answer")
+    answer = answer or {"code": "unavailable", "reason": "it gives no answer"}
+    reason = answer.get("outcome") or answer.get("reason")
+    if answer.get("code") == "unavailable":
+        reason, why = "unavailable", answer.get("reason") or "it gives no answer"
+        # The error of a recipe is a whole sentence already.
+        why = why.partition("within its timeout; ")[2] or why
+        error = LockUnavailable(
+            f"the lock {name!r} was not {verb} in time, because the cluster is unavailable: {why}"
+        )
     elif reason in ("denied", "timed-out"):
         error = LockBusy(f"another program has the lock {name!r}")
+        error._is_denied, reason = reason == "denied", "busy"
     else:
         deadlock = TimedDeadlock if would_time_out else LockDeadlock
         kind = deadlock if reason == "deadlock" else LockError

@@ -131,7 +131,7 @@ def run_once(
         with Run(name, space, timeout, at_least, due_at, **flags) as held:
             _check_finished(job(held))
     except LockBusy as error:
-        if held is not None or error.reason != "denied":
+        if held is not None or not error._is_denied:
             raise
     return held is not None
 
@@ -155,7 +155,7 @@ async def run_once_async(
         async with Run(name, space, timeout, at_least, due_at, **flags) as held:
             _check_finished(await job(held))
     except LockBusy as error:
-        if held is not None or error.reason != "denied":
+        if held is not None or not error._is_denied:
             raise
     return held is not None
 

@@ -12,7 +12,7 @@ from types import FrameType
 from typing import TYPE_CHECKING, Any, Generic, NamedTuple, cast
 
 from ._block import Block, F, G
-from ._errors import LockBusy, LockDeadlock
+from ._errors import LockBusy
 from ._held import AsyncHeld, Grant, Held
 from ._lock import lock
 from ._place import OwnExit
@@ -136,13 +136,13 @@ class Lock(_Reusable[Held]):
     """A reusable lock that threads may share. It has the arguments of `lock`."""
 
     def acquire(self, blocking: bool = True, timeout: float | None = None) -> bool:
-        """Returns False if a limit of this call ends the wait. That of the object raises."""
+        """Returns False if the lock is busy until this call's limit. That of the object raises."""
         block, is_limited = self._block(blocking, timeout)
         block._is_wrapped = True
         try:
             self._add(block, block.__enter__(), sys._getframe().f_back, True)
         except LockBusy as error:
-            if not is_limited or isinstance(error, LockDeadlock):
+            if not is_limited or error.reason != "busy":
                 raise
             return False
         except BaseException:
@@ -196,7 +196,7 @@ class AsyncLock(_Reusable[AsyncHeld]):
         try:
             self._add(block, await block.__aenter__(), sys._getframe().f_back, True)
         except LockBusy as error:
-            if not is_limited or isinstance(error, LockDeadlock):
+            if not is_limited or error.reason != "busy":
                 raise
             return False
         except BaseException:

@@ -35,13 +35,6 @@ function textOfEnd({ reason, detail }: LockEnd | SessionEnd): string {
   return explanation === undefined ? reason : `${reason} (${explanation})`
 }
 
-function adviceOn({ reason, detail }: LockEnd): string {
-  const isStall = reason === 'stalled' && !detail?.startsWith('this machine')
-  return isStall || reason === 'session-expired'
-    ? "; the cluster's `sessionTimeoutMs` can cover a pause of 7 s; a blocked event loop is limited only by `mayBlockMs`, or where no thread can run"
-    : ''
-}
-
 /** The common part of all errors about one lock. */
 abstract class LockError extends PlainError {
   readonly resource: ResourceName
@@ -71,8 +64,8 @@ export class LockLostError extends LockError {
    */
   readonly mayHaveWritten: boolean = false
 
-  constructor(subject: LockSubject, token: bigint | undefined, end: LockEnd) {
-    super(subject, `lost: ${textOfEnd(end)}${adviceOn(end)}`)
+  constructor(subject: LockSubject, token: bigint | undefined, end: LockEnd, advice = '') {
+    super(subject, `lost: ${textOfEnd(end)}${advice && `; ${advice}`}`)
     this.token = token
     this.reason = end.reason
   }
@@ -153,15 +146,26 @@ export class LockDeadlockError extends LockError {
 
 /**
  * The call timed out after `timeoutMs`. After a conversion the lock keeps its old mode. Try again later. The
- * message names the holder.
+ * message names the holder, or says why the cluster could not grant.
  */
 export class LockTimeoutError extends LockError {
   override readonly name = 'LockTimeoutError'
   readonly code = 'lock-timed-out'
+  /**
+   * `busy`: a holder or an earlier waiter was in the way, and the cluster could answer. `unavailable`: anything else,
+   * such as an outage, a recovery, or a holder whose node is dead. The name may be free then.
+   */
+  readonly reason: 'busy' | 'unavailable'
 
-  constructor(subject: LockSubject, holder?: string) {
-    const who = holder === undefined ? '' : `; ${holder}`
-    super(subject, `was not granted within its timeout${who}`)
+  constructor(
+    subject: LockSubject,
+    detail?: string,
+    reason: 'busy' | 'unavailable' = 'unavailable',
+  ) {
+    const which = reason === 'busy' ? 'busy, and' : 'the cluster is unavailable, so it'
+    const why = detail === undefined ? '' : `; ${detail}`
+    super(subject, `${which} was not granted within its timeout${why}`)
+    this.reason = reason
   }
 
   /** True for a `LockTimeoutError`, even when two copies of this package are loaded. */

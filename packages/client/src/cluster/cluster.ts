@@ -59,12 +59,12 @@ export interface Cluster extends AsyncDisposable {
   /** The node of the current session; `undefined` while there is none. */
   readonly node: NodeName | undefined
   /**
-   * True when that node can grant locks. A node cannot while it leaves, or before it is a member of a cluster
-   * with a quorum. While no node can, calls wait, and `status` tells why.
+   * True when that node can grant locks, by its last answer. False without a quorum, while it leaves or is late with
+   * its answers, and while the cluster waits out the leases of a dead node. Calls may wait then, and `status` tells why.
    */
   readonly canGrant: boolean
   /**
-   * Resolves when there is a session on a node that can grant. Opens one when the last was lost. Rejects like
+   * Resolves when there is a session on a node that takes calls. Opens one when the last was lost. Rejects like
    * `connect`. A cluster from `createClient` waits while no node is up.
    */
   ready(signal?: AbortSignal): Promise<void>
@@ -196,7 +196,7 @@ class ConnectedCluster implements Cluster {
   }
 
   get canGrant(): boolean {
-    return this.#manager.machine.current !== undefined
+    return this.#manager.present?.grantsNow() === true
   }
 
   lockspace(name: Name): Lockspace {

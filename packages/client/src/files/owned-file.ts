@@ -16,7 +16,7 @@ import type { Cluster } from '../cluster/cluster.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import type { Lockspace } from '../lockspace/lockspace.ts'
-import { WITHOUT_HOLDER } from '../session/who-has.ts'
+import { WITHOUT_HOLDER } from '../session/verdict.ts'
 import {
   type ByteRange,
   engineModes,
@@ -115,9 +115,11 @@ export class OwnedFile implements OpenFile {
 
   async tryLock(options: FileLockOptions): Promise<FileLockGrant | undefined> {
     const span = this.#read(options, '`tryLock`')
-    const limits = deadline(options)()
-    if (this.#mayConvert(span)) return await this.#change(span, limits).catch(ifBusy)
-    const lock = await this.#request(span, limits, true).catch(ifBusy)
+    const timeLeft = deadline(options)
+    const grant = this.#mayConvert(span) && (await this.#change(span, timeLeft()).catch(ifBusy))
+    if (grant) return grant
+    // Only the denial of a request shows that the holder's node is alive.
+    const lock = await this.#request(span, timeLeft(), true).catch(ifBusy)
     return lock && (await this.#add(span, lock))
   }
 

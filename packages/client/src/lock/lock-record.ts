@@ -260,7 +260,7 @@ export class LockRecord implements LockHandle, LockListener {
     const end = this.#phase
     if (typeof end === 'string') return undefined
     if (end instanceof LockLostError) return end
-    const lost = new LockLostError(this.subject(), this.#token, end)
+    const lost = new LockLostError(this.subject(), this.#token, end, this.home.adviceOn(end))
     this.#phase = lost
     return lost
   }

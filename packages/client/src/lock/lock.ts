@@ -9,16 +9,20 @@ import type {
   ResourceName,
   ValueBlock,
 } from '@holdfast/session/internal'
+import { delay } from '@holdfast/transport/timers'
 import { assertCallback, assertSignal, rejecting } from '../base/check-options.ts'
 import {
+  busyReason,
   duringWrite,
+  LockDeniedError,
   LockLostError,
   LockTimeoutError,
   LockUnlockedError,
   textOfResource,
 } from '../base/errors.ts'
 import { outcomeError } from '../base/outcome-error.ts'
-import { explainBusy } from '../session/who-has.ts'
+import { deadline, TIME_IS_UP } from '../base/waiting.ts'
+import { judge, RETRY_MS } from '../session/verdict.ts'
 import { type BackUpOptions, backUp, backupWait } from './back-up.ts'
 import { convertWithTimeout } from './convert-with-timeout.ts'
 import type { ConvertOptions, UnlockOptions } from './granted-lock-options.ts'
@@ -155,10 +159,11 @@ export class GrantedLock implements Lock {
       const wait = this.handle.home.host.backUpFirst ? backupWait(options) : undefined
       const useValue =
         value !== undefined || (this.value !== undefined && !writesValue(this.mode, mode))
+      const timeLeft = options.noQueue ? deadline(options) : undefined
       return convertWithTimeout(this.handle, mode, { ...options, useValue }).then((end) =>
         end?.outcome === 'granted' && !wait
           ? undefined
-          : this.#endConversion(mode, options, end, wait),
+          : this.#endConversion(mode, { ...options, ...timeLeft?.() }, end, wait),
       )
     })
   }
@@ -181,14 +186,24 @@ export class GrantedLock implements Lock {
     if (lost !== undefined) throw lost
     if (completion.outcome === 'granted') return
     if (completion.outcome === 'cancelled' && signal?.aborted === true) throw signal.reason
-    const { home, number, owner } = this.handle
-    if (completion.outcome === 'timed-out' || completion.outcome === 'denied') {
-      const { range = this.range } = options
-      const blocked = { session: home, resource, mode, range, own: number, owner }
-      const { outcome } = completion
-      throw (await new Promise<() => Error>((resolve) => explainBusy(outcome, blocked, resolve)))()
-    }
-    throw this.#lostDuring(options) ?? outcomeError({ resource, mode }, completion, home.ended)
+    if (completion.outcome === 'timed-out' || completion.outcome === 'denied')
+      return await this.#onBlocked(mode, options)
+    const { ended } = this.handle.home
+    throw this.#lostDuring(options) ?? outcomeError({ resource, mode }, completion, ended)
+  }
+
+  /** `options` has the time that is left. */
+  async #onBlocked(mode: LockMode, options: ConvertOptions): Promise<void> {
+    const { home: session, number: own, owner, resource } = this.handle
+    const { range = this.range, noQueue } = options
+    const timeLeft = deadline(options)
+    const blocked = { session, resource, mode, range, own, owner }
+    const { reason, detail } = await judge(blocked)
+    if (noQueue && reason === 'busy') throw new LockDeniedError(blocked, busyReason(detail))
+    if (!noQueue || (timeLeft().timeoutMs ?? Infinity) <= TIME_IS_UP)
+      throw new LockTimeoutError(blocked, detail, reason)
+    await delay(RETRY_MS)
+    await this.convert(mode, { ...options, ...timeLeft() })
   }
 
   unlock(options?: UnlockOptions): Promise<void> {

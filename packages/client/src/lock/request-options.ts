@@ -26,7 +26,8 @@ export interface AcquireOptions extends CommonOptions {
   readonly signal?: AbortSignal
   /**
    * How long the call may wait, in ms. Then it rejects with `LockTimeoutError`. While no node can grant, that comes
-   * up to 250 ms later. Naming the holder may take 250 ms more. With `noQueue` the call waits only for such a node.
+   * up to 250 ms later. Finding the reason may take 250 ms more, or longer behind slow links. With `noQueue` the
+   * call waits only while the cluster cannot tell whether the lock is busy.
    * With 0 or less it makes one attempt, which may take a second.
    */
   readonly timeoutMs?: number
@@ -41,7 +42,7 @@ export interface AcquireOptions extends CommonOptions {
   readonly useValue?: boolean
   /**
    * Rejects with `LockDeniedError` instead of waiting. The error names the holder, which costs a query and up to
-   * 250 ms; `tryAcquire` spares that. Default false.
+   * 250 ms; `tryAcquire` only checks that the members answer. Default false.
    */
   readonly noQueue?: boolean
   /** Waits only for conflicting locks, and not for earlier requests. Default false. */

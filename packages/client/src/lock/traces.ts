@@ -10,7 +10,7 @@ import { channel, tracingChannel } from 'node:diagnostics_channel'
 import { textOfName } from '@holdfast/session'
 import type { LockEnd, LockMode } from '@holdfast/session/internal'
 import { type Name, nameOf } from '../base/name.ts'
-import { WITHOUT_HOLDER } from '../session/who-has.ts'
+import { WITHOUT_HOLDER } from '../session/verdict.ts'
 import type { Completion, LockHandle } from './lock-handle.ts'
 
 /** A message of the channels `holdfast:release` and `holdfast:lost`. The names are human-readable. */

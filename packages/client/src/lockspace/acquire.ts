@@ -12,9 +12,14 @@ import type { Instant } from '@holdfast/primitives'
 import { textOfName } from '@holdfast/session'
 import type { CompletionEvent, ResourceName } from '@holdfast/session/internal'
 import { setImmediate, setTimeout } from '@holdfast/transport/timers'
-import { rejectAtCaller } from '../base/caller-stack.ts'
 import { assertObject, assertSignal } from '../base/check-options.ts'
-import { LockDeniedError, type LockSubject, SessionClosedError } from '../base/errors.ts'
+import {
+  busyReason,
+  LockDeniedError,
+  type LockSubject,
+  LockTimeoutError,
+  SessionClosedError,
+} from '../base/errors.ts'
 import { type Name, nameOf, rangeOf } from '../base/name.ts'
 import { outcomeError } from '../base/outcome-error.ts'
 import { backoffMs, isNoNodeUp } from '../base/retry.ts'
@@ -33,7 +38,8 @@ import { DESPITE_DRAIN } from '../manager/drain.ts'
 import { WaitingCall } from '../manager/waiting-call.ts'
 import { asDependencyOf, enclosingTask } from '../session/running-tasks.ts'
 import type { Session } from '../session/session.ts'
-import { explainBusy, WITHOUT_HOLDER } from '../session/who-has.ts'
+import { findLiveHolder, judge, RETRY_MS, WITHOUT_HOLDER } from '../session/verdict.ts'
+import type { BlockedCall } from '../session/who-has.ts'
 import type { LockspaceContext } from './lockspace-context.ts'
 
 /** Turns the options of a program into a lock, and into the call that asks for it. */
@@ -357,27 +363,55 @@ class Acquisition extends WaitingCall<Lock> {
   }
 
   #onFailed(lock: LockRecord, completion: CompletionEvent): void {
-    const isTimeUp = this.isOneAttempt && this.#kind === 'request' && !this.#options.noQueue
-    const outcome = isTimeUp && completion.outcome === 'denied' ? 'timed-out' : completion.outcome
-    if (outcome === 'denied' && this.#kind === 'adopt') {
+    const { outcome } = completion
+    if (outcome === 'denied' && this.#kind === 'adopt')
       this.fail(new LockDeniedError(lock.subject(), 'each orphan of that name has another mode'))
-    } else if (
-      outcome === 'timed-out' ||
-      (outcome === 'denied' && !(WITHOUT_HOLDER in this.#options))
-    ) {
-      const { label, anyOrder } = this.#options
-      // A permit request waits for the holders of all units.
-      const range = label === permitLabel ? undefined : this.#options.range
-      const { resource, lastMode: mode, owner, home: session } = lock
-      const { resolve } = this
-      // Neither the timeout nor the signal may replace this outcome.
-      this.resolve = undefined
-      this.manager.watcher.remove(this)
-      explainBusy(outcome, { resource, mode, range, anyOrder, owner, session }, (createError) =>
-        resolve?.(rejectAtCaller(createError)),
-      )
-    } else
+    else if (outcome === 'denied' || outcome === 'timed-out') this.#onBlocked(lock, outcome === 'denied' && (this.#options.noQueue || !this.isOneAttempt))
+    else
       this.failAtCaller(outcomeError.bind(undefined, lock.subject(), completion, lock.home.ended))
+  }
+
+  #onBlocked(lock: LockRecord, noQueue: boolean): void {
+    const { resolve, deadline = Infinity, signal } = this
+    const blocked = blockedCallOf(lock, this.#options)
+    // Neither the timeout nor the signal may replace this outcome.
+    this.resolve = undefined
+    this.manager.watcher.remove(this)
+    void judge(blocked, !(noQueue && WITHOUT_HOLDER in this.#options)).then(
+      ({ reason, detail }) => {
+        this.resolve = resolve
+        if (noQueue && reason === 'busy')
+          this.failAtCaller(() => new LockDeniedError(blocked, busyReason(detail)))
+        else if (!noQueue || this.isOneAttempt || timeoutClock.now() >= deadline)
+          this.failAtCaller(() => new LockTimeoutError(blocked, detail, reason))
+        else if (signal?.aborted) this.fail(signal.reason)
+        else {
+          this.manager.watcher.add(this)
+          setTimeout(() => this.#submit(), RETRY_MS)
+        }
+      },
+    )
+  }
+
+  protected override findHolder(): Promise<string | undefined> | undefined {
+    const mayQueue = this.#kind === 'request' && !this.#options.noQueue
+    return this.#lock && mayQueue
+      ? findLiveHolder(blockedCallOf(this.#lock, this.#options))
+      : undefined
+  }
+}
+
+function blockedCallOf(lock: LockRecord, { label, range, anyOrder }: AcquireOptions): BlockedCall {
+  const { resource, lastMode: mode, owner, home: session, number: own } = lock
+  // A permit request waits for the holders of all units.
+  return {
+    resource,
+    mode,
+    range: label === permitLabel ? undefined : range,
+    anyOrder,
+    owner,
+    session,
+    own,
   }
 }
 

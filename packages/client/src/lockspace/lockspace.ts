@@ -19,7 +19,8 @@ import type {
 import { isTraced, traceEnqueued } from '../lock/traces.ts'
 import { repeatInAnySession } from '../session/queries.ts'
 import { beginTask, callIn, endTask, type Task, watchCall } from '../session/running-tasks.ts'
-import { WITHOUT_HOLDER, whoHas } from '../session/who-has.ts'
+import { WITHOUT_HOLDER } from '../session/verdict.ts'
+import { whoHas } from '../session/who-has.ts'
 import { acquire, firstCall, newLock } from './acquire.ts'
 import type { LockspaceContext } from './lockspace-context.ts'
 
@@ -44,8 +45,8 @@ export interface Lockspace {
    */
   acquire(name: Name, options?: AcquireOptions): Promise<Lock>
   /**
-   * Takes a lock if it is free, and resolves with `undefined` if it is not. While no node can grant locks, the call
-   * waits for one; `timeoutMs` limits that.
+   * Takes a lock if it is free, and resolves with `undefined` if it is busy. While the cluster cannot tell, as when
+   * the holder's node is dead, the call waits; `timeoutMs` limits that.
    */
   tryAcquire(name: Name, options?: Omit<AcquireOptions, 'noQueue'>): Promise<Lock | undefined>
   /**

@@ -6,7 +6,7 @@
 import type { NodeStatus } from '@holdfast/session/internal'
 import { delay } from '@holdfast/transport/timers'
 import { repeatInAnySession } from '../session/queries.ts'
-import { textOfWait } from '../session/who-has.ts'
+import { troubleIn } from '../session/verdict.ts'
 import type { SessionManager } from './session-manager.ts'
 
 /**
@@ -28,11 +28,11 @@ async function findReason(manager: SessionManager): Promise<string> {
   const asking = repeatInAnySession(manager.any, (session) => session.status())
   const status = await Promise.race([asking.catch(() => over), over])
   if (status === undefined) return silenceOf(manager)
-  const trouble = textOfWait(status) ?? troubleIn(status)
+  const trouble = troubleIn(status) ?? drainIn(status)
   if (trouble !== undefined) return trouble
   // A healthy node may still complete the call itself, and it knows who holds the lock.
   await over
-  return `${status.node} is busy with earlier calls, or with a change of the cluster`
+  return `${status.node} is held up by earlier calls, by another node, or by a change of the cluster`
 }
 
 /** A node that is up may turn the program away, as after a change of the token. */
@@ -42,11 +42,7 @@ function silenceOf({ failure, machine }: SessionManager): string {
   return refusal?.detail ?? `no node has answered${attempts[0] ? `: ${attempts[0].detail}` : ''}`
 }
 
-function troubleIn({ node, members, trouble, unfenced, store }: NodeStatus): string | undefined {
-  // A node on a store is often embedded, so the reader of the error is also its operator.
-  if (trouble !== undefined) return store ? `${trouble.why}; to help: ${trouble.help}` : trouble.why
-  if (unfenced !== undefined)
-    return `the cluster waits for the fence to stop ${unfenced.join(' and ')}`
+function drainIn({ node, members }: NodeStatus): string | undefined {
   const isDrained = members.some((member) => member.node === node && member.state === 'drained')
   return isDrained ? `${node} is drained, and grants no new locks` : undefined
 }

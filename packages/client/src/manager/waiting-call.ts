@@ -33,6 +33,8 @@ export abstract class WaitingCall<Result> implements Pending, WatchedCall {
 
   abstract begin(): void
   protected abstract subject(): LockSubject
+  /** A failover or a view change delays the node's timeout, also for a lock that is merely busy. */
+  protected findHolder?(): Promise<string | undefined> | undefined
 
   protected wait(mayPoll: boolean): Promise<Result> {
     const { manager, signal } = this
@@ -54,8 +56,14 @@ export abstract class WaitingCall<Result> implements Pending, WatchedCall {
 
   /** The node enforces the timeout only while it can grant, and has the call. */
   onTimeout(): void {
-    endOverdue(this.manager, (reason) =>
-      this.failAtCaller(() => new LockTimeoutError(this.subject(), reason)),
+    let holder: string | undefined
+    void this.findHolder?.()?.then((found) => {
+      holder = found
+    })
+    endOverdue(this.manager, (why) =>
+      this.failAtCaller(
+        () => new LockTimeoutError(this.subject(), holder ?? why, holder ? 'busy' : 'unavailable'),
+      ),
     )
   }
 

@@ -148,7 +148,7 @@ async function takeNow(caller: Caller): Promise<Lock> {
     space: caller.slots.lockspace.name,
     name: caller.slots.name || '-',
   })
-  throw new LockTimeoutError({ resource, mode: 'EX' }, 'too few slots are free')
+  throw new LockTimeoutError({ resource, mode: 'EX' }, 'too few slots are free', 'busy')
 }
 
 async function tryToTake(caller: Caller): Promise<Lock | undefined> {

@@ -29,9 +29,9 @@ import type { Cluster } from '../cluster/cluster.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { IN_FIRST_SESSION } from '../lockspace/acquire.ts'
-import type { Lockspace } from '../lockspace/lockspace.ts'
+import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { incompleteError } from '../session/lists.ts'
-import { WITHOUT_HOLDER } from '../session/who-has.ts'
+import { WITHOUT_HOLDER } from '../session/verdict.ts'
 import type { LockRequest } from './arguments.ts'
 import { LongNames } from './long-names.ts'
 import { resourceOf } from './resource-name.ts'
@@ -166,7 +166,9 @@ export class LockTree {
     const cluster = this.#cluster
     return new Promise((resolve, reject) => {
       const look = (): void => {
-        if (cluster.canGrant || cluster.node === undefined) return
+        // A recovery ends by itself, so only the lack of a session counts.
+        const hasSession = NamedLockspace.contextOf(this.lockspace)?.manager.machine.current
+        if (hasSession || cluster.canGrant || cluster.node === undefined) return
         clearInterval(watch)
         const resource = { space: nameOf(this.#space), name: rootName }
         reject(new LockTimeoutError({ resource, mode: 'NL' }, 'no node can grant locks'))

@@ -256,6 +256,7 @@ describe('outcomes as errors', () => {
     const call = await node.next('request')
     await expect(acquiring).rejects.toThrow('no node has answered')
     expect(await node.next('query')).toMatchObject({ what: 'status' })
+    expect(await node.next('query')).toMatchObject({ what: 'locks' })
     // What is granted all the same is given back.
     expect(await node.next('cancel')).toMatchObject({ lock: call.lock })
     node.complete(call, { mode: 'EX', token: 1n })

@@ -11,6 +11,7 @@ import type { SessionPort, SessionPortEvents } from '@holdfast/session/internal'
 import { ConnectError } from '../../src/base/errors.ts'
 import { type Cluster, createCluster } from '../../src/cluster/cluster.ts'
 import { TestReservations } from '../../src/testing/test-reservations.ts'
+import { HEALTHY } from './fake-node.ts'
 
 export interface EngineNode {
   /** A program of its own. */
@@ -59,6 +60,8 @@ export function createEngineNode(seed = 1): EngineNode {
     const line = lines.get(session)
     if (call.kind === 'ping') line?.events.push({ ...call, kind: 'pong', authorityMs: 60_000 })
     else if (call.kind === 'close') end(session)
+    else if (call.kind === 'query' && call.what === 'status')
+      line?.events.push({ kind: 'report', call: call.call, status: HEALTHY })
     else if (call.kind === 'reserve' || call.kind === 'unreserve') {
       const outcome = reservations.answer(session, call, now())
       line?.events.push({ kind: 'reserved', call: call.call, outcome })

@@ -1,7 +1,7 @@
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import type { SessionPort, SessionPortEvents } from '@holdfast/session/internal'
 
-/** One end of a session, played by a test. Answers opening, pings and nothing else by itself. */
+/** One end of a session, played by a test. Answers opening, pings and the question for all members by itself. */
 export interface FakeNode {
   readonly openPort: () => Promise<SessionPort>
   /** Calls other than pings, oldest first. */
@@ -33,6 +33,8 @@ type Ping = Extract<SessionCall, { kind: 'ping' }>
 type Completion = Extract<SessionEvent, { kind: 'completion' }>
 type Outcome = Completion['outcome']
 
+export const HEALTHY = { node: 'n1', state: 'member', epoch: 1, active: true, members: [] } as const
+
 export function createFakeNode(leaseMs = 1_000): FakeNode {
   const calls: Exclude<SessionCall, Own>[] = []
   const arrived: (() => void)[] = []
@@ -43,7 +45,9 @@ export function createFakeNode(leaseMs = 1_000): FakeNode {
 
   const onCall = (call: SessionCall): void => {
     if (call.kind === 'introduce' || call.kind === 'ticket') return
-    if (call.kind !== 'ping') {
+    if (call.kind === 'query' && call.what === 'status' && call.scope && node.answers) {
+      node.emit({ kind: 'report', call: call.call, status: HEALTHY })
+    } else if (call.kind !== 'ping') {
       calls.push(call)
       arrived.shift()?.()
     } else if (node.answers) {

@@ -5,6 +5,7 @@ import type {
   SessionPortEvents,
   ValueBlock,
 } from '@holdfast/session/internal'
+import { HEALTHY } from './fake-node.ts'
 
 /** A node that grants all it is asked for, so that an example runs; it keeps values, but no order. */
 export interface GenerousNode {
@@ -49,6 +50,8 @@ export function createGenerousNode(): GenerousNode {
     const { call: number, lock } = call
     node.emit({ kind: 'completion', call: number, lock, outcome: endings[call.kind] })
   }
+  const reportOn = (what: string) =>
+    what === 'status' ? { status: HEALTHY } : node.reports && { locks: node.reports }
   const answer = (call: SessionCall): void => {
     if (call.kind === 'ping') {
       node.emit({ ...call, kind: 'pong', authorityMs: 60_000 })
@@ -63,9 +66,7 @@ export function createGenerousNode(): GenerousNode {
       const attributes = { valueBytes: 1_024, deadlockMs: 1_000, mastering: 'directory' } as const
       node.emit({ kind: 'space', call: number, space: call.space, outcome, attributes })
     }
-    if (call.kind === 'query') {
-      node.emit({ kind: 'report', call: number, ...(node.reports && { locks: node.reports }) })
-    }
+    if (call.kind === 'query') node.emit({ kind: 'report', call: number, ...reportOn(call.what) })
   }
 
   const node: GenerousNode = {

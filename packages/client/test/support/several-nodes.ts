@@ -8,6 +8,7 @@ import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { offerIn, type SessionPort, type SessionPortEvents } from '@holdfast/session/internal'
 import { type Cluster, createCluster } from '../../src/cluster/cluster.ts'
 import type { ClusterOptions } from '../../src/session/cluster-options.ts'
+import { HEALTHY } from './fake-node.ts'
 
 export interface Line {
   readonly session: number
@@ -180,6 +181,8 @@ export class SeveralNodes {
     else if (call.kind === 'confirm') this.#onConfirm(line, call.entries !== undefined)
     else if (call.kind === 'reclaim' || call.kind === 'reclaims-end')
       this.#give({ ...call, session })
+    else if (call.kind === 'query' && call.what === 'status' && call.scope)
+      this.tell(line, { kind: 'report', call: call.call, status: HEALTHY })
     else if (call.kind === 'give-up') this.#give({ ...call, kind: 'locks-revoked', session })
     else if (!['introduce', 'spare'].includes(call.kind) && !this.withoutAuthority.has(node))
       this.#give({ kind: 'call', session, call: call as EngineCall })

@@ -312,6 +312,7 @@ const check = isUnion<SessionEvent>({
       version: isUint(),
       clusterId: isName,
       threat: isReason,
+      isRecovering: isFlag,
       wantsToken: isFlag,
       extendedMs: isMillis,
       offeredMs: isMillis,

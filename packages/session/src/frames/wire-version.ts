@@ -80,6 +80,10 @@ export class PeerVersion {
 
 /** A client of 0.4.0 would end the connection at a field that it does not know. */
 function inVersion7(event: SessionEvent): SessionEvent {
+  if (event.kind === 'pong' && event.isRecovering !== undefined) {
+    const { isRecovering: _, ...pong } = event
+    return pong
+  }
   if (event.kind !== 'report' || event.status?.impaired === undefined) return event
   const { impaired: _, ...status } = event.status
   return { ...event, status }

@@ -31,6 +31,8 @@ export class NodeConnection {
   isLeaving = false
   /** True when the last pong has granted a lease. */
   canGrant = false
+  /** As in the last pong. */
+  isRecovering = false
   /** The session timeout that pings ask for, if any. */
   timeoutMs: Millis | undefined
   /** For a side connection: the route whose lease its pings renew (C9). */
@@ -93,6 +95,7 @@ export class NodeConnection {
     if (ping === undefined) return undefined
     this.#read = Math.max(this.#read, ping.after)
     this.canGrant = pong.authorityMs > 0
+    this.isRecovering = pong.isRecovering === true
     this.#resize(ping.unread, now - ping.at)
     return ping.at
   }

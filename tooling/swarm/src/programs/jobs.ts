@@ -5,7 +5,7 @@ import {
   type ConvertOptions,
   type Lock,
   LockInDoubtError,
-  LockLostError,
+  LockDeniedError, LockLostError, LockTimeoutError,
   type LockMode,
   type Lockspace,
 } from '@holdfast/client'
@@ -392,7 +392,22 @@ const query: Job = (context) =>
     () => queryOwnLock(context),
   ])()
 
+/** No other call has this name, so it is never busy. The exception is the call's own copy in a lost session. */
+const loner: Job = async ({ cluster, checker, process, random }) => {
+  const [name, since] = [checker.newOwner(process.program), checker.now]
+  const limit = random.chance(1, 2) ? { timeoutMs: drawTimeoutMs(random) } : { noQueue: true }
+  await cluster
+    .lockspace('recipes')
+    .request(name, limit, () => undefined)
+    .catch((error: unknown) => {
+      const isBusy = LockTimeoutError.is(error) ? error.reason === 'busy' : LockDeniedError.is(error)
+      if (!isBusy) throw error
+      checker.assertExcused(process, `found ${name} busy`, error, { since })
+    })
+}
+
 export const jobs: readonly Job[] = [
+  loner,
   plain,
   plain,
   plain,

@@ -50,11 +50,21 @@ export class Pings {
       sent,
       authorityMs,
       ...(threat !== undefined && { threat }),
+      ...(this.#isRecovering(now) && { isRecovering: true }),
       ...this.#clusterFor(ping, grantedMs),
     } as const
     if (!extension) return pong
     const forMs = lifetimes.forClients(extension.forMs)
     return extension.isRegistered ? { ...pong, extendedMs: forMs } : { ...pong, offeredMs: forMs }
+  }
+
+  /** True while the names of lost nodes are closed. A member that joins or leaves in order closes none for long. */
+  #isRecovering(now: Instant): boolean {
+    const { membership, routes } = this.#context
+    const { epoch = 0, ghosts } = membership.view ?? {}
+    if (routes.barrier.hasGraceElapsed && routes.barrier.areAllDone(epoch)) return false
+    const isInGrace = !routes.barrier.hasGraceElapsed && membership.mayTakeOver(now)
+    return isInGrace || Boolean(ghosts?.length) || !routes.registry.isSettled
   }
 
   /** Only a cluster that grants leases can be a second one beside another. */

@@ -36,7 +36,7 @@ const LABEL_MAX = 64
 
 /** The client has no connection. */
 const NO_NODE = { why: 'no node answers', help: 'start a node, or check its address' }
-/** The client has a connection, but cannot learn who has the lock. */
+/** The client has a connection, but gets no answer. */
 const NO_ANSWER = { why: 'the cluster does not answer', help: 'see `holdfast status`' }
 
 const HAS_RUN = 'the job has run already, and its marker has not expired'
@@ -99,7 +99,7 @@ async function claimJob(request: LockRequest): Promise<LockOfRun> {
     signal.throwIfAborted()
     return { cluster, lock, hasBackup }
   } catch (error) {
-    const failure = await whyNoJob(cluster, request, error)
+    const failure = await whyNoJob(cluster, error)
     await cluster.close()
     throw failure
   } finally {
@@ -108,9 +108,9 @@ async function claimJob(request: LockRequest): Promise<LockOfRun> {
 }
 
 /** The code of a busy lock would be wrong: with `-E 0` a job that ran nowhere would count as done. */
-async function whyNoJob(cluster: Cluster, request: LockRequest, error: unknown): Promise<unknown> {
+async function whyNoJob(cluster: Cluster, error: unknown): Promise<unknown> {
   if (!LockTimeoutError.is(error) && !LockRefusedError.is(error)) return error
-  const trouble = LockTimeoutError.is(error) ? await troubleOf(cluster, request) : undefined
+  const trouble = LockTimeoutError.is(error) ? await troubleOf(cluster) : undefined
   const what = error.message.replace('`atLeastMs`', '--at-least')
   const why = trouble === undefined ? '' : `; ${trouble.why}. To help: ${trouble.help}`
   const sentence = `the command was not started: ${what}${why}`
@@ -140,47 +140,33 @@ async function connectWithNotice(
 
 async function acquire(cluster: Cluster, request: LockRequest, endsAt: number): Promise<Lock> {
   const waiting = new AbortController()
-  // A free lock is taken, however little time is left.
-  const leftMs = endsAt - performance.now()
-  const stopWaiting = after(Math.max(leftMs, ANSWER_MS), () => waiting.abort(new TimeOver()))
   void reportTrouble(cluster, request, waiting.signal).catch(() => undefined)
   try {
-    const signal = AbortSignal.any([request.signal, waiting.signal])
-    if (leftMs >= ANSWER_MS) return await requestLock(cluster, request, signal)
-    return await tryThenWait(cluster, request, signal, endsAt)
+    return await requestUntil(cluster, request, endsAt)
   } catch (error) {
-    const isOver = error instanceof TimeOver
+    const isOver = LockTimeoutError.is(error)
+    // With `-E 0` a job that ran nowhere would count as done.
+    if (isOver && error.reason !== 'busy') throw await unavailableError(cluster, request, error)
     if (!isOver && !isBusy(error)) throw error
-    const trouble = isOver ? await troubleError(cluster, request) : undefined
-    throw (
-      trouble ??
-      new NotGranted(isOver, request.options, await whoHasIt(cluster, request), { cause: error })
-    )
+    const holder = await whoHasIt(cluster, request)
+    const failure = new NotGranted(isOver, request.options, holder, { cause: error })
+    throw failure
   } finally {
-    stopWaiting()
     waiting.abort()
   }
 }
 
-/** Tries without queueing first, so that a short timeout cannot beat the grant of a free lock. */
-async function tryThenWait(
-  cluster: Cluster,
-  request: LockRequest,
-  signal: AbortSignal,
-  endsAt: number,
-): Promise<Lock> {
+/** With little time left it first tries without queueing, so that the timeout cannot beat the grant of a free lock. */
+async function requestUntil(cluster: Cluster, request: LockRequest, endsAt: number): Promise<Lock> {
+  const leftMs = (): number => Math.max(1, Math.ceil(endsAt - performance.now()))
+  if (leftMs() >= ANSWER_MS) return await requestLock(cluster, request, leftMs())
   try {
-    return await requestLock(
-      cluster,
-      { ...request, options: { ...request.options, noWait: true } },
-      signal,
-    )
+    const once = { ...request, options: { ...request.options, noWait: true } }
+    return await requestLock(cluster, once, ANSWER_MS)
   } catch (error) {
     if (!isBusy(error) || request.options.noWait) throw error
   }
-  const over = new AbortController()
-  const stop = after(endsAt - performance.now(), () => over.abort(new TimeOver()))
-  return await requestLock(cluster, request, AbortSignal.any([signal, over.signal])).finally(stop)
+  return await requestLock(cluster, request, leftMs())
 }
 
 function isBusy(error: unknown): boolean {
@@ -189,20 +175,21 @@ function isBusy(error: unknown): boolean {
 
 async function requestLock(
   cluster: Cluster,
-  { name, options }: LockRequest,
-  signal: AbortSignal,
+  { name, options, signal }: LockRequest,
+  timeoutMs: number,
 ): Promise<Lock> {
+  const limits = { signal, ...(Number.isSafeInteger(timeoutMs) && { timeoutMs }) }
   const { space, mode, range, slots, noWait, inodeOf } = options
   const lockspace = cluster.lockspace(space)
   if (slots === undefined) {
     const part = range === undefined ? {} : { range }
     // As in `fileLocks`, a waiter blocks nobody.
     const file = inodeOf === undefined ? {} : { anyOrder: true, label: labelOf(inodeOf) }
-    return lockspace.acquire(name, { mode, noQueue: noWait, signal, ...part, ...file })
+    return lockspace.acquire(name, { mode, noQueue: noWait, ...limits, ...part, ...file })
   }
   const pool = semaphore(lockspace, name, { slots })
-  if (!noWait) return pool.acquire({ signal })
-  const free = await Promise.race([pool.tryAcquire(), delay(Number.POSITIVE_INFINITY, signal)])
+  if (!noWait) return pool.acquire(limits)
+  const free = await pool.tryAcquire(limits)
   if (free) return free
   throw new NoFreeSlot()
 }
@@ -252,11 +239,6 @@ function answerSoon<Answer>(asking: Promise<Answer>): Promise<Answer | undefined
   return Promise.race([asking.catch(() => undefined), late]).finally(stop)
 }
 
-/** The wait has reached the limit that the user set. */
-class TimeOver extends Error {
-  override readonly name = 'TimeOver'
-}
-
 /** Tells the user why nothing is granted, and again when the reason changes. */
 async function reportTrouble(
   cluster: Cluster,
@@ -300,26 +282,23 @@ export async function reportWhyLost(
   })
 }
 
-/** The error when no lock at all can be granted at the moment; `undefined` otherwise. */
-async function troubleError(
+/** The error when the cluster, and no holder, has kept the lock from the command. */
+async function unavailableError(
   cluster: Cluster,
-  request: LockRequest,
-): Promise<ExitError | undefined> {
-  const trouble = await troubleOf(cluster, request)
-  if (trouble === undefined) return undefined
-  const sentence = `${request.name} was not granted, because no lock can be granted now: ${trouble.why}. To help: ${trouble.help}`
-  return new ExitError(sentence, { exitCode: EXIT.unavailable })
+  { name }: LockRequest,
+  cause: LockTimeoutError,
+): Promise<ExitError> {
+  const trouble = await troubleOf(cluster)
+  const sentence = trouble
+    ? `${name} was not granted, because no lock can be granted now: ${trouble.why}. To help: ${trouble.help}`
+    : `${cause.message}. To help: ${NO_ANSWER.help}`
+  return new ExitError(sentence, { exitCode: EXIT.unavailable, cause })
 }
 
-async function troubleOf(cluster: Cluster, request: LockRequest): Promise<NodeStatus['trouble']> {
+async function troubleOf(cluster: Cluster): Promise<NodeStatus['trouble']> {
   const status = await answerSoon(cluster.status())
-  // Silence must not count as a busy lock: with `-E 0` a job that ran nowhere would count as done.
-  const mayBeSilent = status === undefined || request.options.noWait
-  const isSilent = mayBeSilent && (await whoHasIt(cluster, request)) === undefined
   if (cluster.node === undefined) return NO_NODE
-  const reported = status && troubleIn(status)
-  if (reported !== undefined) return reported
-  return isSilent ? NO_ANSWER : undefined
+  return status === undefined ? NO_ANSWER : troubleIn(status)
 }
 
 /** Why this node grants nothing. Draining counts, because the client would have left for another node if it knew one. */

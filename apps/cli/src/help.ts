@@ -37,6 +37,7 @@ const GROUPS = {
     voters: 'set the maximum number of voters',
     'tie-breaker': 'set the node that wins an even split of the votes',
     timing: 'show or change the timeouts of the cluster',
+    'declare-dead': 'end the wait for dead members of a cluster on a store',
     'force-new-cluster': 'recover from one node after most disks are lost',
   },
   'Manage access:': {

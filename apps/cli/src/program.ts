@@ -6,6 +6,7 @@ import { readAccess } from './access/access.ts'
 import { type GlobalOptions, inAnyCase, terminalFor, withAccess } from './access/global-options.ts'
 import { ignoredVariables } from './access/ignored-variables.ts'
 import { addCertify } from './commands/certify/certify-command.ts'
+import { addDeclareDead } from './commands/maintain/declare-dead-command.ts'
 import { addClusterCommands, addOperatorCommands, wideFlag } from './commands/operator-commands.ts'
 import type { LocksFlags } from './commands/queries/locks-flags.ts'
 import { addAgent } from './commands/servers/agent-command.ts'
@@ -85,6 +86,7 @@ function buildProgram({ command, onExitCode }: ProgramOptions): {
   const node = addNode(program, onExitCode)
   addAgent(program, onExitCode)
   addUserCommands(program)
+  addDeclareDead(program, onExitCode)
   addForceNewCluster(program, onExitCode)
   addDemo(program, command, onExitCode)
   addCertify(program, onExitCode)

@@ -102,12 +102,11 @@ async function listMembers(operator: StoreOperator): Promise<readonly ListedMemb
     await operator.listKey(true, signal)
     return found
   })
-  const { members } = record.view
-  const pairs = members.map(({ incarnation }) => operator.pairOf(record, incarnation))
-  const here = pairs.includes(undefined) ? await nodesHere(operator) : []
-  return members.map(({ node, incarnation, address }, at) => {
+  const { members } = operator.processesOf(record)
+  const here = members.some(({ pair }) => pair === undefined) ? await nodesHere(operator) : []
+  return members.map(({ node, incarnation, address = '', pair }) => {
     const local = here.find((one) => one.incarnation === incarnation)
-    return local ? { node, address: local.address } : { node, address, pair: pairs[at] }
+    return local ? { node, address: local.address } : { node, address, pair }
   })
 }
 

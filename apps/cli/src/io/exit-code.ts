@@ -48,8 +48,9 @@ Exit codes:
   73        run: gave way in a deadlock
   75        run: somebody else has the lock (-E changes the number)
             release, end-session: the program still holds a lock
+            declare-dead: a member shows a sign of life
   76        run: the lock was lost while the command ran
-  77        the user of the token may not do that
+  77        the user of the token, or the role in the store, may not do that
   126, 127  run: the command cannot be started, or does not exist
   128 + n   ended by signal n
   run passes on the exit code of the command.`

@@ -28,6 +28,7 @@ export function adviceOnStore({ node, store }: NodeStatus, paint: Paint): readon
       paint.yellow(`The cluster waits for ${waitsFor.join(', ')}.`),
       `Their locks may still hold, and are free in ${formatMillis(waitMs)}.`,
     )
+    if (waitMs > LATE_MS) lines.push('If they are dead, holdfast declare-dead ends the wait.')
   }
   return lines
 }

@@ -6,9 +6,9 @@ import { copyFileSync, existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { folderOfTest } from '../support/folder.ts'
-import { command, SOURCE, startCommand, watch } from '../support/running.ts'
+import { command, type Running, SOURCE, startCommand, watch } from '../support/running.ts'
 import { programOf } from './programs.ts'
-import { find, newFolder, startPostgres, urlAt } from './servers.ts'
+import { find, newFolder, startPostgres, startProxy, urlAt } from './servers.ts'
 
 const REPLICA = `
   import { embed } from 'holdfast/node'
@@ -106,5 +106,55 @@ test.runIf(find('postgres'))(
     expect(flat(reader.stderr)).toContain('needs the right to write')
     expect(reader.stderr).not.toContain('hush')
     expect(sql('SELECT holdfast FROM holdfast')).not.toMatch(/typo|holdfast-command/)
+  },
+)
+
+/** Only a declaration ends these waits within a test. */
+const SLOW = { outageMs: 3_600_000, aloneMs: 3_600_000 }
+
+async function kill(running: Running): Promise<void> {
+  running.child.kill('SIGKILL')
+  await running.ended
+}
+
+test.runIf(find('postgres'))(
+  'declare-dead spares the living, and ends the wait of a survivor (skipped without PostgreSQL)',
+  async () => {
+    const { port } = await startPostgres()
+    const [url, proxy] = [urlAt(port), await startProxy(port)]
+    const declare = (words: string) => holdfast(`declare-dead --store ${url} ${words}`)
+    const a = await replica(urlAt(proxy.port), 'a', SLOW)
+    expect(await declare('a --yes')).toMatchObject({ code: 75 })
+    proxy.leadTo(undefined)
+    const cutOff = await declare('--yes')
+    expect(flat(cutOff.stderr)).toMatch(/a\/\w+ answers at/)
+    expect(cutOff.code).toBe(75)
+    proxy.leadTo(port)
+    const [b, c] = await Promise.all([replica(url, 'b', SLOW), replica(url, 'c', SLOW)])
+    await Promise.all([kill(a), kill(c)])
+    const status = async () => flat((await holdfast(`status --store ${url}`)).stdout)
+    await expect.poll(status).toContain('holdfast declare-dead')
+    const asked = await declare('--json')
+    expect(asked.code).toBe(64)
+    expect(asked.stderr + asked.stdout).toContain('two holders')
+    expect(await declare('--yes')).toMatchObject({ code: 0 })
+    expect(await holdfast(`run --store ${url} dev/of-a -- true`)).toMatchObject({ code: 0 })
+    expect(b.child.exitCode).toBe(null)
+  },
+)
+
+test.runIf(find('postgres'))(
+  'declare-dead ends the wait after a failover that no member survived (skipped without PostgreSQL)',
+  async () => {
+    const primary = await startPostgres()
+    const standby = await primary.addStandby()
+    await kill(await replica(urlAt(primary.port), 'a', SLOW))
+    await primary.server.kill()
+    standby.sql('SELECT pg_promote()')
+    const url = urlAt(standby.port)
+    const next = replica(url, 'a', SLOW)
+    expect(flat((await holdfast(`status --store ${url}`)).stderr)).toContain('declare-dead')
+    expect(await holdfast('declare-dead --yes', { HOLDFAST_STORE: url })).toMatchObject({ code: 0 })
+    await next
   },
 )

@@ -1,5 +1,5 @@
 /** The daemon: one node in a process of its own. */
-export { type FullRecord, StoreOperator } from '@holdfast/store/internal/operator'
+export { type FullRecord, StoreOperator, type Suspect } from '@holdfast/store/internal/operator'
 export type { AccessFile, ListedUser, NewToken } from '../rights/edit-file.ts'
 export { accessFileAt } from '../rights/edit-file.ts'
 export { storeAt } from './adapters.ts'

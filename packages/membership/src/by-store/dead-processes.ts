@@ -2,7 +2,7 @@
  * Tracks processes that are provably dead, so that nobody needs to wait out their outage time. A proof of
  * death states that one incarnation will never act again. It comes from the host on which that incarnation ran
  * (attached to each store response), or from its own last message. The journal passes it on to all others
- * (`shared-waits.ts`). An exclusive name is the operator's promise of the same.
+ * (`shared-waits.ts`). An exclusive name is the operator's promise of the same, and so is `holdfast declare-dead`.
  *
  * Invariant: a proof of death never shortens the wait for session leases. If a node is killed while its
  * client holds a lock, the client keeps using the lock until its lease expires; an immediate takeover would
@@ -10,9 +10,9 @@
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Nearby } from '../model/inputs.ts'
-import { deathOf } from '../model/journal.ts'
+import { deathOf, deathOfAll } from '../model/journal.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
-import { waitMs } from '../model/timing.ts'
+import { outlastMs, waitMs } from '../model/timing.ts'
 import { type Ghost, isMember, type ProcessId, type View } from '../model/view.ts'
 import { longestLeaseMs, waitOutMs } from '../rules/agreed-timing.ts'
 import { judgePeers } from '../rules/local-health.ts'
@@ -37,6 +37,7 @@ export function noteDeaths(state: StoreState, nearby: Nearby): void {
     watchedSince: state.now - former.waitedMs,
     knownSince: state.now - (former.knownMs ?? former.waitedMs),
     survivors: former.survivors ?? [],
+    isOther: former.isOther === true,
   }
   state.deaths.formerSince = formerWatch && {
     known: state.now - formerWatch.knownMs,
@@ -96,6 +97,20 @@ export function isOutdated({ deaths }: StoreState, { view }: SharedRecord): bool
 }
 
 /**
+ * When the last client stops, if an operator has declared all processes of this record and of lost writes dead.
+ * Infinity otherwise.
+ */
+export function declaredOverAt(state: StoreState): Instant {
+  const record = state.register.found?.record
+  // This host knows another cluster, so a restore may have brought back the declaration with its record.
+  if (record === undefined || state.deaths.formerCluster?.isOther) return Number.POSITIVE_INFINITY
+  const { view, stamp } = record
+  // The layer above waits for extended session leases only if the takeover evicts somebody.
+  const clientsMs = view.members.length === 0 ? waitOutMs(view, outlastMs(view.timing)) : 0
+  return timeOf(state, deathOfAll(stamp, state.timeline.seen)) + leaseWaitMs(view) + clientsMs
+}
+
+/**
  * When all processes that could act under this record are harmless. Infinity while a member may be alive.
  */
 export function allHarmlessAt(
@@ -104,7 +119,8 @@ export function allHarmlessAt(
   found: FoundRecord,
 ): Instant {
   const { view, active } = record
-  if (isOutdated(state, record)) return Number.POSITIVE_INFINITY
+  const declaredAt = declaredOverAt(state)
+  if (isOutdated(state, record)) return declaredAt
   const { longestMs } = storeParametersOf(view)
   const mayGhostsAct = active < view.epoch && longestMs > 0
   const all: readonly Ghost[] = [...view.members, ...(mayGhostsAct ? view.ghosts : [])]
@@ -118,5 +134,5 @@ export function allHarmlessAt(
     if (mayBeRelocatedCopy(state)) return byName
     return Math.min(harmlessAt(state, view, one), byName, outwaited)
   })
-  return Math.max(found.since, ...ends)
+  return Math.min(declaredAt, Math.max(found.since, ...ends))
 }

@@ -41,7 +41,7 @@ import { waitOutMs } from '../rules/agreed-timing.ts'
 import { ERA_MS } from '../rules/era.ts'
 import { loseMembership } from '../rules/installation.ts'
 import { finalLeavers } from '../rules/proposal-batching.ts'
-import { leaseWaitMs } from './dead-processes.ts'
+import { declaredOverAt, leaseWaitMs } from './dead-processes.ts'
 import { formerEvictionAt } from './former-cluster.ts'
 import { outageOf, outwaitMs } from './outage.ts'
 import { withStoreParameters } from './plan.ts'
@@ -60,7 +60,7 @@ import { isFailingOver, isOffTimeline, onTimeline } from './timeline.ts'
 export function lostWritesOverAt(state: StoreState, found: FoundRecord): Instant {
   const { given, timing } = state
   const view = found.record?.view
-  // Lost views may have had any members, so neither `aloneMs` nor a proof of death counts.
+  // Lost views may have had any members, so neither `aloneMs` nor the death of known members counts.
   const ownMs = Math.max(given.outageMs, 2 * timing.promiseMs)
   const longestMs =
     view === undefined
@@ -72,7 +72,7 @@ export function lostWritesOverAt(state: StoreState, found: FoundRecord): Instant
           storeParametersOf(view).longestMs,
         )
   const overAt = lostBefore(state, found) + outwaitMs(view ?? { timing }, longestMs)
-  return Math.max(overAt, formerEvictionAt(state, found))
+  return Math.min(Math.max(overAt, formerEvictionAt(state, found)), declaredOverAt(state))
 }
 
 /**

@@ -7,11 +7,12 @@
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { ProcessId } from '../model/view.ts'
+import { declaredOverAt } from './dead-processes.ts'
 import type { FoundRecord, StoreState } from './store-state.ts'
 
-/** When the former cluster has stopped by itself. */
+/** When the former cluster has stopped by itself, or by an operator's word. */
 export function formerClusterOverAt(state: StoreState): Instant {
-  return afterWait(state, 'watchedSince')
+  return Math.min(afterWait(state, 'watchedSince'), declaredOverAt(state))
 }
 
 /** When a takeover may evict it. Without members the record calls for a first start, which evicts nobody. */

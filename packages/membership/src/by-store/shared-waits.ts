@@ -12,7 +12,7 @@
  * its own measurement, two that wait side by side would take over in half the time.
  */
 import type { Instant } from '@holdfast/primitives'
-import { deathOf, isDeath, type JournalEntry } from '../model/journal.ts'
+import { deathOf, deathOfAll, isDeath, type JournalEntry } from '../model/journal.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
 import { keepaliveMs } from '../model/store-timing.ts'
 import { type Ghost, processKey, type View } from '../model/view.ts'
@@ -58,7 +58,8 @@ export function pruneEvents(state: StoreState): void {
   if (state.events.size === 0) return
   const record = state.register.found?.record
   const needed = new Set([record?.view, state.memory.view].flatMap(eventsOf))
-  if (record !== undefined) needed.add(writeOf(state, record))
+  if (record !== undefined)
+    needed.add(writeOf(state, record)).add(deathOfAll(record.stamp, state.timeline.seen))
   for (const event of state.events.keys()) if (!needed.has(event)) state.events.delete(event)
 }
 

@@ -231,4 +231,5 @@ interface FormerCluster {
   readonly watchedSince: Instant
   readonly knownSince: Instant
   readonly survivors: readonly ProcessId[]
+  readonly isOther: boolean
 }

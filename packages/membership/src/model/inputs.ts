@@ -30,6 +30,8 @@ export interface Nearby {
     readonly knownMs?: Millis
     /** The processes of that cluster that may still run. */
     readonly survivors?: readonly ProcessId[]
+    /** True if the record is not even of that cluster. */
+    readonly isOther?: boolean
   }
   /**
    * Present when the record continues such a cluster, but may be a backup of it: for how long this machine has

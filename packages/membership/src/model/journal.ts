@@ -53,6 +53,14 @@ export function deathOf({ incarnation, node }: ProcessId): string {
   return `${DEATH}${node}/${incarnation}`
 }
 
+/**
+ * The name of an operator's declaration that nobody acts on this record any more, nor on a write that the store has
+ * lost. A later start changes the stamp, and a later failover the timeline, so it cannot apply to them.
+ */
+export function deathOfAll(stamp: string, timeline: string | undefined): string {
+  return `${DEATH}* ${stamp} ${timeline ?? ''}`
+}
+
 export function isDeath(event: string): boolean {
   return event.startsWith(DEATH)
 }

@@ -132,8 +132,10 @@ export class FormerMembership {
     const waitMs = Math.max(...awaited.map((one) => one.waitMs))
     const lacksWrites = awaited.some((one) => lacksWritesOf(record, one))
     const survivors = awaited.flatMap(({ processes }) => processes.filter(mayLive))
+    const isOther = awaited.some((one) => one.clusterId !== record?.view.clusterId)
+    const { watchedMs: waitedMs, knownMs } = watch
     return {
-      formerCluster: { waitMs, waitedMs: watch.watchedMs, knownMs: watch.knownMs, survivors },
+      formerCluster: { waitMs, waitedMs, knownMs, survivors, isOther },
       ...(lacksWrites && { lacksWrites }),
     }
   }

@@ -13,6 +13,7 @@ import {
   isListOf,
   isNodeName,
   isOneOf,
+  isText,
 } from '@holdfast/primitives/internal'
 import { isId } from '../model/check-view.ts'
 import { parseObject, toAsciiJson } from '../model/json.ts'
@@ -30,6 +31,13 @@ interface Applicants {
   readonly keys: readonly Entry[]
 }
 
+/** Where an evicted member would answer. A view drops its address, and `holdfast declare-dead` must ask there. */
+export interface Evicted {
+  readonly incarnation: string
+  readonly address: string
+  readonly key?: string | undefined
+}
+
 const KNOWN_MAX = 8 * MEMBERS_MAX
 /** Each round has a winner, so this many processes can write at once. */
 const ATTEMPTS_MAX = 16
@@ -40,6 +48,17 @@ const isEntries = isListOf(
 )
 const isApplicants = hasShape<Applicants>({ format: isOneOf([1]), keys: isEntries }, {})
 
+const isEvicted = isListOf(
+  hasShape<Evicted>({ incarnation: isIncarnation, address: isText(1_024) }, { key: isId }),
+  MEMBERS_MAX,
+)
+
+/** The evicted members that a record lists beside its view. */
+export function evictedIn({ evicted }: { readonly evicted?: unknown }): readonly Evicted[] {
+  return isEvicted(evicted) ? (evicted as readonly Evicted[]) : []
+}
+
+/** The keys that a record lists. */
 export function entriesIn({ keys }: { readonly keys?: unknown }): readonly Entry[] {
   return isEntries(keys) ? (keys as readonly Entry[]) : []
 }
@@ -74,6 +93,8 @@ export class PublicKeys {
   readonly #host: Host
   /** By incarnation, from least to most recently seen. */
   readonly #known = new Map<string, Entry>()
+  /** By incarnation, from least to most recently seen. */
+  readonly #places = new Map<string, Evicted>()
   #own: Entry | undefined
   #mustCheck = false
 
@@ -97,6 +118,24 @@ export class PublicKeys {
     }
     for (const oldest of this.#known.keys())
       if (this.#known.size > KNOWN_MAX) this.#known.delete(oldest)
+  }
+
+  /** The first address counts, because a takeover drops those of the others. */
+  notePlaces(processes: readonly Evicted[]): void {
+    for (const { incarnation, address, key } of processes) {
+      const place = this.#places.get(incarnation) ?? { incarnation, address, key }
+      this.#places.delete(incarnation)
+      this.#places.set(incarnation, place)
+    }
+    for (const oldest of this.#places.keys())
+      if (this.#places.size > KNOWN_MAX) this.#places.delete(oldest)
+  }
+
+  evictedOf({ ghosts }: View): readonly Evicted[] {
+    return ghosts
+      .flatMap(({ incarnation }) => this.#places.get(incarnation) ?? [])
+      .map((one) => ({ ...one, key: one.key ?? this.#known.get(one.incarnation)?.key }))
+      .slice(0, MEMBERS_MAX)
   }
 
   has(key: string): boolean {

@@ -15,7 +15,7 @@ import { FormerMembership } from './former-membership.ts'
 import { call, type Host, type Steps, type StoredText } from './io.ts'
 import { PidFiles } from './pid-files.ts'
 import { PodSockets } from './pod-sockets.ts'
-import { entriesIn, PublicKeys } from './public-keys.ts'
+import { entriesIn, evictedIn, PublicKeys } from './public-keys.ts'
 import { Secrets } from './secrets.ts'
 import { isRolledBack } from './sighting.ts'
 import { StoredJournal } from './stored-journal.ts'
@@ -34,6 +34,7 @@ type Found = Omit<Extract<RegisterAnswer, { readonly outcome: 'found' }>, 'kind'
 interface Credentials {
   readonly keys?: unknown
   readonly secret?: unknown
+  readonly evicted?: unknown
 }
 
 /** The decisions behind `openRegister` of `@holdfast/store`, whose `HostRegister` documents the methods. */
@@ -137,6 +138,7 @@ export class RegisterCore {
     if (seat !== undefined) this.#secrets.clusterId = seat.clusterId
     this.#view = known?.view ?? this.#view
     if (known !== undefined) this.#former.note(known, swap?.next)
+    this.#keys.notePlaces(known?.view.members ?? [])
     if (by !== undefined) {
       this.#pidFiles.note(by, seat?.era ?? 0)
       this.#pod.hold(by.incarnation)
@@ -224,7 +226,9 @@ export class RegisterCore {
     if (swap === undefined || condition === undefined) return undefined
     const { stamp, ...content } = swap.next
     const credentials = this.#credentialsFor(content.view)
-    const text = toAsciiJson({ ...content, ...credentials, place: this.#host.place() })
+    const evicted = content.active < content.view.epoch ? this.#keys.evictedOf(content.view) : []
+    const beside = { ...credentials, ...(evicted.length > 0 && { evicted }) }
+    const text = toAsciiJson({ ...content, ...beside, place: this.#host.place() })
     const expected = swap.expected ?? this.#journalStamp
     if (!(yield* call('swap', this.#cluster, expected, { stamp, text, ...condition })))
       return undefined
@@ -245,6 +249,7 @@ export class RegisterCore {
 
   #noteCredentials(view: View, credentials: Credentials): void {
     this.#keys.note(credentials)
+    this.#keys.notePlaces([...evictedIn(credentials), ...view.members])
     this.#lacksKeys = entriesIn(credentials).length < view.members.length
     this.#secrets.note(view.clusterId, credentials.secret)
     if (this.#isMember) return
@@ -263,13 +268,13 @@ export class RegisterCore {
   /** Invalid JSON yields an empty record, which the state machine refuses. */
   #decode(stored: StoredText | undefined): Found {
     const parsed: Credentials & { readonly place?: unknown } = parseObject(stored?.text)
-    const { secret, keys, place = this.#host.place(), ...content } = parsed
+    const { secret, keys, evicted, place = this.#host.place(), ...content } = parsed
     this.#journalStamp = isJournal(parsed) ? stored?.stamp : undefined
     if (stored === undefined || this.#journalStamp !== undefined)
       return { outcome: 'found', record: undefined }
     const record = { ...content, stamp: stored.stamp }
     const view = validRecord(record)?.view
-    if (view !== undefined) this.#noteCredentials(view, { secret, keys })
+    if (view !== undefined) this.#noteCredentials(view, { secret, keys, evicted })
     return { outcome: 'found', record, ...(place !== this.#host.place() && { isForeign: true }) }
   }
 

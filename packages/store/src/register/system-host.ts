@@ -17,6 +17,8 @@ const TMPFS_MAGIC = 0x01021994
 
 export const newStamp = (): string => randomBytes(16).toString('hex')
 
+export const digest = (text: string): string => hashOf(text).slice(0, 16)
+
 export class SystemHost implements Host {
   readonly tmp: PrivateDirectory
   readonly pod: PrivateDirectory
@@ -30,7 +32,7 @@ export class SystemHost implements Host {
   readonly uptime: () => number = uptime
   readonly newStamp: () => string = newStamp
   keyPair: KeyPair | undefined
-  readonly digest = (text: string): string => hashOf(text).slice(0, 16)
+  readonly digest: (text: string) => string = digest
   readonly now = (): number => Number(process.hrtime.bigint() / 1_000_000n)
   #socket: { readonly name: string; readonly server: Server } | undefined
 

@@ -55,6 +55,7 @@ export const storeFaultNames = [
   'store-fails-over',
   'store-standby-lags',
   'process-exits',
+  'declared-dead',
 ] as const
 
 export type FaultName =

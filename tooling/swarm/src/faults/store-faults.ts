@@ -1,5 +1,5 @@
 /** Faults of the store and of the network paths to it. All of them stay within the store's contract. */
-import { deathOf } from '@holdfast/membership/internal'
+import { deathOf, type ProcessId } from '@holdfast/membership/internal'
 import { announceExit } from '@holdfast/node/internal/exit'
 import type { Millis, NodeName } from '@holdfast/primitives'
 import type { Random } from '@holdfast/primitives/internal'
@@ -50,6 +50,15 @@ export function exitProcess(
   if (machine.stopped) node.crash()
 }
 
+/** Kills the nodes without a trace, and returns what an operator may then declare dead. */
+export function killAll(nodes: readonly WorldNode[]): readonly ProcessId[] {
+  const dead = nodes.flatMap(({ name, incarnation }) =>
+    incarnation === undefined ? [] : [{ node: name, incarnation }],
+  )
+  for (const node of nodes) node.crash()
+  return dead
+}
+
 export const storeFaults: Readonly<Record<(typeof storeFaultNames)[number], Fault>> = {
   'store-outage': (world, random) =>
     world.store.cut(everybody(world), random.pick(['loudly', 'silently'] as const)),
@@ -91,6 +100,22 @@ export const storeFaults: Readonly<Record<(typeof storeFaultNames)[number], Faul
     if (store.timeline === undefined || options.store?.outagesDiffer === true) return undefined
     const { record } = store
     return () => store.promote(record)
+  },
+  // Some or all nodes die, perhaps with the primary, and an operator says so.
+  'declared-dead'(world, random) {
+    const { store, options } = world
+    const { record } = store
+    const mayLag = store.timeline !== undefined && options.store?.outagesDiffer !== true
+    const [isAll, lags] = [random.chance(1, 2), mayLag && random.chance(1, 2)]
+    return () => {
+      const nodes = world.nodes.filter(
+        ({ state }) => state !== 'down' && (isAll || random.chance(2, 3)),
+      )
+      const dead = killAll(nodes)
+      if (lags) store.promote(record)
+      store.declareDead(dead, isAll)
+      for (const node of nodes) if (!world.abandoned.has(node.name)) node.start()
+    }
   },
   'process-exits'(world, random) {
     const nodes = world.nodes.filter(({ state }) => state === 'running' && random.chance(1, 2))

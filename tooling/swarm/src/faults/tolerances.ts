@@ -13,6 +13,7 @@ const SEVERE: readonly FaultName[] = [
   'crash-all',
   'move',
   'process-exits',
+  'declared-dead',
   'slow-link',
   'slow-disk',
   'store-late',

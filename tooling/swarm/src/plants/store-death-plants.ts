@@ -21,6 +21,22 @@ export const storeDeathPlants: readonly Bug[] = [
     schedule: 'containers-restart',
   },
   {
+    name: 'declaration-on-any-timeline',
+    file: `${folder}/model/journal.ts`,
+    find: "{timeline ?? ''}",
+    replace: '{0}',
+    note: "an operator's declaration counts again after a later failover",
+    schedule: 'all-declared-dead',
+  },
+  {
+    name: 'declaration-ends-sessions',
+    file: `${folder}/by-store/dead-processes.ts`,
+    find: ' + leaseWaitMs(view) + clientsMs',
+    replace: ' - 1e6',
+    note: 'nobody waits for the clients of members that were declared dead',
+    schedule: 'all-declared-dead',
+  },
+  {
     name: 'exit-goes-on',
     file: `${folder}/by-store/dead-processes.ts`,
     find: "halt(state, 'the process exits')",

@@ -110,7 +110,7 @@ function beforeEntry(
   if (mayLackWrites === true && (isCopy !== true || nodes.length === 0)) {
     return {
       why: `${storeName} has failed over or moved, and may lack nodes whose locks still hold`,
-      help: `wait: ${self} takes over in ${seconds}, unless a member writes to the store`,
+      help: `wait: ${self} takes over in ${seconds}, unless a member writes to the store; if all are dead, holdfast declare-dead ends the wait`,
     }
   }
   if (nodes.length === 0) {
@@ -129,7 +129,7 @@ function beforeEntry(
   }
   return {
     why: `${self} has no answer from ${all}, whose locks may still hold`,
-    help: `wait: ${self} takes over in ${seconds}, unless a member writes to the store`,
+    help: `wait: ${self} takes over in ${seconds}, unless a member writes to the store; if all are dead, holdfast declare-dead ends the wait`,
   }
 }
 

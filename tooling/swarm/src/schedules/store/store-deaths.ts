@@ -1,7 +1,7 @@
 /** Nobody waits for a provably dead process, and no new process starts a wait again. */
 import { deathOf, evictionOf } from '@holdfast/membership/internal'
 import type { WorldNode } from '../../base/world-node.ts'
-import { exitProcess } from '../../faults/store-faults.ts'
+import { exitProcess, killAll } from '../../faults/store-faults.ts'
 import type { Schedule } from '../script/schedule.ts'
 import { epochOf, isActiveWithout, type Stage } from '../script/stage.ts'
 import { cutFromStore, once, partition } from './store-failovers.ts'
@@ -309,6 +309,36 @@ const journalRestored = once(
   },
 )
 
+/**
+ * All nodes die, on some seeds with the primary. An operator declares that before or after new ones have started.
+ * Later the store fails over to the declared record, while the new members live.
+ */
+const allDeclaredDead = once(
+  'all-declared-dead',
+  2 * OUTAGE + 6,
+  (options) =>
+    stagedOnStore(options, 3, 1, { hasTimeline: true, tmp: options.seed % 4 < 2 ? 'new' : 'kept' }),
+  (stage) => {
+    const { world, random, promiseMs } = stage
+    const { store } = world
+    const [nodes, backup] = [stage.others(), store.record]
+    stage.after(promiseMs, () => {
+      const dead = killAll(nodes)
+      if (world.options.seed % 2 === 0) store.promote(backup)
+      const { record } = store
+      const declareMs = random.pick([0, 0.5 * promiseMs])
+      stage.after(declareMs, () => store.declareDead(dead, true))
+      stage.after(1, () => {
+        for (const node of nodes) node.start()
+        expectTakeover(stage, OUTAGE - 0.5)
+      })
+      stage.after((OUTAGE + 1) * promiseMs, () =>
+        startBeside(stage, 'n4', () => store.promote(record)),
+      )
+    })
+  },
+)
+
 export const storeDeaths: readonly Schedule[] = [
   mostFrozen,
   containersRestart,
@@ -323,4 +353,5 @@ export const storeDeaths: readonly Schedule[] = [
   briefLives,
   watchInterrupted,
   journalRestored,
+  allDeclaredDead,
 ]

@@ -4,8 +4,10 @@
 import {
   type Call,
   type Calls,
+  declareDead,
   isJournal,
   type JournalEntry,
+  type ProcessId,
   type RegisterAnswer,
   type RegisterRequest,
   type SharedRecord,
@@ -188,6 +190,15 @@ export class SimStore {
   exchange(place: string, added: readonly JournalEntry[], record: Value): void {
     const journal = new StoredJournal(CLUSTER, () => this.#random.hex16())
     const steps = journal.exchange(added, { place, serial: versionOf(record).serial })
+    for (let step = steps.next(); !step.done; ) step = steps.next(this.#execute(step.value, {}))
+  }
+
+  /** What `holdfast declare-dead` writes about the present record. */
+  declareDead(dead: readonly ProcessId[], isAll: boolean): void {
+    const { record, timeline } = this
+    if (record === undefined) return
+    const declaration = { record, dead, all: isAll ? { timeline } : undefined }
+    const steps = declareDead(CLUSTER, declaration, () => this.#random.hex16())
     for (let step = steps.next(); !step.done; ) step = steps.next(this.#execute(step.value, {}))
   }
 

@@ -22,8 +22,8 @@ store:
   urlSecret: ''
   # Your Secret with files that the URL names, such as a CA. They appear in /etc/holdfast/store.
   filesSecret: ''
-  # How long locks outlast the store, and how long grants pause after most pods vanish. 0: 60 s for a new cluster.
-  # A single replica goes by HOLDFAST_SINGLE_NODE_OUTAGE_MS instead, which extraEnv can set.
+  # How long locks outlast the store, and how long grants pause after all pods vanish. 0: 60 s for a new cluster.
+  # With a single replica, or a dead one, HOLDFAST_SINGLE_NODE_OUTAGE_MS applies instead, which extraEnv can set.
   outageMs: 0
 
 voters:

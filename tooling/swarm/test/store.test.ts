@@ -4,11 +4,14 @@ import { runSeed } from '../src/run/run-seed.ts'
 import { storeCopies } from '../src/schedules/store/store-copies.ts'
 import { storeDeaths } from '../src/schedules/store/store-deaths.ts'
 import { storeFailovers } from '../src/schedules/store/store-failovers.ts'
+import { storeMinority } from '../src/schedules/store/store-minority.ts'
 import { storeRaces } from '../src/schedules/store/store-races.ts'
 
 // These rules are about the powers of nodes, so the worlds need no clients.
 test.each([
-  ...[...storeRaces, ...storeCopies, ...storeFailovers, ...storeDeaths].map(({ name }) => name),
+  ...[...storeRaces, ...storeCopies, ...storeFailovers, ...storeDeaths, ...storeMinority].map(
+    ({ name }) => name,
+  ),
   'store-away',
   'record-goes-back',
 ])('a cluster on a store keeps its guarantees in the script %s', async (schedule) => {

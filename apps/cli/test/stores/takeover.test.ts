@@ -69,7 +69,8 @@ needs('initdb')('locks outlast 45 s without PostgreSQL, while members are stoppe
   for (let added = 0; added < 3; added += 1) service.add()
   await service.goesOn()
   const daemon = await startDaemon(urlAt(port))
-  const embedded = await startReplica(urlAt(port), newFolder())
+  // Its time is over before it can send its final leave message.
+  const embedded = await startReplica(urlAt(port), newFolder(), { leaveMs: 500 })
   server.signal('SIGSTOP')
   daemon.child.kill('SIGTERM')
   const stopped = embedded.stop('SIGTERM')

@@ -31,7 +31,7 @@ groups:
           runbook_url: http://127.0.0.1:7700/#/apps/docs/operations/monitoring?id=holdfastnoquorum
 
       # Nodes remember these events, so an outage between two scrapes counts, too.
-      # A recovery that waits out the timeout of a dead session takes up to 12 s, and is no outage.
+      # A recovery that waits out a dead session, or most members on a store, takes under 15 s, and is no outage.
       - alert: HoldfastOutage
         expr: |
           max by (cluster, namespace, job) (max_over_time(holdfast_longest_pause_seconds[3m])) > 15

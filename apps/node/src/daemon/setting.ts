@@ -87,13 +87,13 @@ export const settings: readonly Setting[] = [
   {
     key: 'outageMs',
     about:
-      'how long nodes continue without the store, and wait after most have crashed, ms (default 60000)',
+      'how long nodes continue without the store, and wait after all have crashed, ms (default 60000)',
     ...millis(optionFields.outageMs),
   },
   {
     key: 'singleNodeOutageMs',
     about:
-      'how long a node that is the only member continues without the store, ms (default 10000)',
+      'the same for a single node, or while one is dead; the wait after most have crashed, ms (default 10000)',
     ...millis(optionFields.aloneMs),
   },
   {

@@ -77,11 +77,14 @@ export interface NodeStoreOptions {
    */
   readonly store?: Store
   /**
-   * How long the nodes keep serving while the store is unavailable, in ms. Also the wait after more than half
-   * of them crash. The oldest member's value applies. Default 60,000, but a running cluster keeps a shorter one.
+   * How long the nodes keep serving while the store is unavailable and all hear each other, in ms. Also the wait
+   * after all of them crash. The oldest member's value applies. Default 60,000, but a running cluster keeps a shorter one.
    */
   readonly outageMs?: number
-  /** The outage time of a single-node cluster, in ms. Default 10,000, or `outageMs` if that is shorter. */
+  /**
+   * The outage time while a node is dead or cut off, and of a single-node cluster, in ms. Also the wait after more
+   * than half of the nodes crash. Default 10,000, or `outageMs` if that is shorter.
+   */
   readonly aloneMs?: number
   /**
    * Set this if your platform starts this node only after the previous process with its `name` has exited. A

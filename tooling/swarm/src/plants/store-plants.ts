@@ -74,7 +74,7 @@ export const storePlants: readonly Bug[] = [
   },
   {
     name: 'empty-minimum',
-    seed: 2,
+    seed: 4,
     file: `${folder}/by-store/outage.ts`,
     find: '...needed.map(grantedAt)',
     replace: '...needed.filter(({ node }) => node !== state.self.node).map(grantedAt)',
@@ -92,7 +92,7 @@ export const storePlants: readonly Bug[] = [
   },
   {
     name: 'leaver-counts-as-silent',
-    seed: 1,
+    seed: 2,
     file: `${folder}/by-store/outage.ts`,
     find: ' || !isExcused(one))',
     replace: ' || true)',

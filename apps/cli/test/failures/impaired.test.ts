@@ -54,6 +54,7 @@ describe.skipIf(!hasPrlimit)('with prlimit', () => {
         .poll(() => statusAt('n2'), within15s)
         .toMatch(new RegExp(`${name} ${why.source}`))
       expect(await statusAt('n2')).not.toContain('All is well')
+      if (what === 'disk') expect(await statusAt('n3')).toMatch(why)
       expect(logOf(name).join()).toMatch(why)
       for (const asked of ['n1', 'n2', 'n3'])
         expect(await page(asked, '/metrics')).toContain(series)

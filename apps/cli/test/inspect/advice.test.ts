@@ -32,3 +32,12 @@ test('while the fence has not answered, the advice is not to give an order', () 
   expect(advice({ ...status, unfenced: ['n2'] })).toContain('waits for the fence to stop n2')
   expect(advice({ ...status, unfenced: ['n2'] })).not.toContain('holdfast remove')
 })
+
+test('a missing voter is reported although another one could be spared', () => {
+  const status: NodeStatus = {
+    ...statusWith('member', 'member', 'member', 'member'),
+    votes: { heard: 4, needed: 3, total: 5, spare: true },
+    missing: [{ node: 'n4', address: '', votes: 1, answer: 'no answer' }],
+  }
+  expect(adviceOf(status, pc.createColors(false)).join()).toContain('No answer from n4')
+})

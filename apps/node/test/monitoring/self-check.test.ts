@@ -69,6 +69,8 @@ test('the others report a member that cannot use the store', { timeout: 60_000 }
   await using n3 = await createNode({ ...options, name: 'n3', store })
   for (const node of [n1, n2, n3])
     await expect.poll(async () => (await node.status()).state, { timeout: 30_000 }).toBe('member')
+  for (const node of [n1, n2, n3])
+    await expect.poll(async () => (await node.status()).missing, within15s).toEqual([])
   isCut = true
   for (const node of [n1, n2])
     await expect.poll(faultsAt(node), within15s).toMatch(/^n3 cannot use the store: .*no route/)

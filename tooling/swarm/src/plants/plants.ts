@@ -26,10 +26,26 @@ import { storePlants } from './store-plants.ts'
 import { ticketPlants } from './ticket-plants.ts'
 import { timeoutPlants } from './timeout-plants.ts'
 
+/**
+ * The short outage time stops cut-off members early, which hides mistakes in the long waits. So these bugs are
+ * planted in a cluster that does without it, as one beside 0.4.0 does.
+ */
+function withWholeOutage(bug: Bug): Bug {
+  if (bug.schedule === 'minority-takes-over' || bug.schedule === 'deploy-without-store') return bug
+  const edits = ['outage', 'plan'].map((name) => ({
+    file: `packages/membership/src/by-store/${name}.ts`,
+    find: "import { isUpgraded } from '../rules/protocol.ts'",
+    replace: 'const isUpgraded = () => false',
+  }))
+  return { ...bug, also: [...(bug.also ?? []), ...edits] }
+}
+
 const groups: Readonly<Record<string, readonly Bug[]>> = {
   membership: membershipPlants,
-  store: [...storePlants, ...storeCopyPlants, ...storeFailoverPlants, ...storeDeathPlants],
-  register: [...registerPlants, ...formerMemberPlants],
+  store: [...storePlants, ...storeCopyPlants, ...storeFailoverPlants, ...storeDeathPlants].map(
+    withWholeOutage,
+  ),
+  register: [...registerPlants, ...formerMemberPlants.map(withWholeOutage)],
   locks: [...lockPlants, ...fastPathPlants],
   recovery: recoveryPlants,
   calls: callPlants,

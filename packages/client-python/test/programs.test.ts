@@ -190,7 +190,9 @@ print(attempt(None))`
       .toBe('down')
     program.goOn()
     const late = startPython(text.replace('print(attempt(None))\ninput()', ''), env, context)
-    expect([await program.next(), await late.next()]).toEqual(Array(2).fill('LockBusy LockBusy'))
+    expect([await program.next(), await late.next()]).toEqual(
+      Array(2).fill('LockUnavailable LockUnavailable'),
+    )
     await stage.whole()
     program.goOn()
     expect(await program.next()).toBe('granted')

@@ -301,13 +301,13 @@ def test_the_client_keeps_time_limits_itself(accept):
     peer.read("cancel")
     assert block.held.mode == "CR"
     peer.complete(call, "granted", mode="CW", token="2")
-    assert attempt("b", timeout=0.1) == "LockBusy"
+    assert attempt("b", timeout=0.1) == "LockUnavailable"
     assert peer.read("request")["lock"] == peer.read("unlock")["lock"]
     assert (block.held.mode, block.held.token) == ("CW", 2)
 
 
 def test_an_agent_that_never_greets_holds_up_no_time_limit(accept):
-    assert attempt("a", timeout=0) == "LockBusy"
+    assert attempt("a", timeout=0) == "LockUnavailable"
 
 
 def test_a_missing_socket_is_reported(accept, monkeypatch, tmp_path):

@@ -96,3 +96,10 @@ test.each([7, 8])('a client of version %i gets only the status that it knows', (
   const [report] = tell({ kind: 'report', call: 2, status })
   expect(report.status).toEqual(version === 7 ? known : status)
 })
+
+test.each([7, 8])('a client of version %i gets only the pong that it knows', (version) => {
+  const { send, tell } = connection({ node: new wire.PeerVersion() })
+  send(ticket, { ...ping, version })
+  const [pong] = tell({ kind: 'pong', call: 2, sent: 0, authorityMs: 9, isRecovering: true })
+  expect(pong.isRecovering).toBe(version === 7 ? undefined : true)
+})

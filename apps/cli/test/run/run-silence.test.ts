@@ -4,14 +4,14 @@ import { run } from '../../src/commands/use/run/run.ts'
 
 vi.mock('@holdfast/client', async (original) => {
   const never = () => new Promise(() => undefined)
-  const acquire = (_name, { signal }) =>
-    new Promise((_, reject) => {
-      signal.addEventListener('abort', () => reject(signal.reason))
-    })
+  const client = await original()
+  const acquire = async (name) => {
+    throw new client.LockTimeoutError({ resource: { space: 'default', name }, mode: 'EX' })
+  }
   const tryAcquire = () => new Promise((end) => setTimeout(end, 1_100, { release: vi.fn() }))
   const lockspace = () => ({ name: 'default', acquire, tryAcquire, whoHas: never })
   const connect = async () => ({ node: 'n1', status: never, lockspace, close: vi.fn() })
-  return { ...(await original()), connect }
+  return { ...client, connect }
 })
 
 test('a node that falls silent is no busy lock, which `-E 0` would report as done', async () => {

@@ -49,12 +49,15 @@ test('without a node, the errors say how to start one', async () => {
   expect(() => lonely.lockspace('s').enqueue({ name: 'a', mode: 'EX' })).toThrow('cluster.ready()')
 })
 
-test('a lock that a blocked event loop has lost names mayBlockMs', async () => {
-  const { node, cluster } = await setting()
+test.each([
+  [{}, /keepalive for [\d.]+ s\)$/],
+  [{ limits: { sessionTimeoutMs: 3_000 } }, /raise or remove the `mayBlockMs`/],
+])('after a pause, the error names only options that have cost the lock: %o', async (own, end) => {
+  const { node, cluster } = await setting(own)
   onTestFinished(() => cluster.close())
   const lock = await granted({ node, cluster })
   node.now += 1e6
-  expect(() => lock.assertHeld()).toThrow('mayBlockMs')
+  expect(() => lock.assertHeld()).toThrow(end)
 })
 
 test.each([0, -5])('timeoutMs %i makes one attempt', async (timeoutMs) => {

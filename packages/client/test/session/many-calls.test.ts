@@ -202,7 +202,7 @@ test('recipes and web locks of a burst keep their context, timeout and signal', 
   expect(await Promise.all(calls)).toEqual(numbers)
   const stuck = (await burst(() => ({}))).cluster.lockspace('s')
   await expect(requestAll(stuck, ['c'], () => 0, { timeoutMs: 1 })).rejects.toThrow(
-    'EX on s/c: was not',
+    /EX on s\/c: .* was not granted/,
   )
 })
 

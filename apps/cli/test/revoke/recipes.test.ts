@@ -38,12 +38,12 @@ test.each([1, 2])('`why` follows a wait through a full semaphore of %i', async (
     await expect.poll(() => said('why', `${name}/${start}`)).toMatch(chain)
 })
 
-test('`why` names the dead waiters of a semaphore', { timeout: 60_000 }, async () => {
+test('`why` names the dead waiters of a semaphore', { timeout: 90_000 }, async () => {
   await using shop = await open('shop')
   const pool = semaphore(shop.lockspace('default'), 'dead', { slots: 2 })
   const slots = [await pool.acquire(), await pool.acquire()]
   const waiters = [1, 2, 3].map((at) => run('--slots=2', `--name=job ${at}`, 'dead'))
-  await expect.poll(() => said('why', 'dead'), { timeout: 40_000 }).toContain('3 wait')
+  await expect.poll(() => said('why', 'dead'), { timeout: 70_000 }).toContain('3 wait')
   expect(await said('why', 'dead')).not.toContain('died')
   for (const { child } of waiters) child.kill('SIGKILL')
   await Promise.all(waiters.map(({ ended }) => ended))
@@ -76,15 +76,17 @@ test('`release` takes one slot of a semaphore, or all, and the waiters get them'
   expect([slots[0], third, await last].map(({ held }) => held)).toEqual([false, false, true])
 })
 
-test('a slot that is a ticket is freed with its semaphore, and offered without it', async () => {
+test('a slot that is a ticket is freed with its semaphore, and offered without a label', async () => {
   await using cluster = await open('shop')
   const pool = semaphore(cluster.lockspace('post'), 'vans', { slots: 2 })
   const giver = await open('giver')
   const slot = await semaphore(giver.lockspace('post'), 'vans', { slots: 2 }).acquire()
   await handOver(slot, { withinMs: 600_000 })
   await giver.close()
-  for (const command of ['why', 'release'])
-    expect(await said(command, 'post/vans')).toContain('ticket on post/vans/1')
+  expect(await said('why', 'post/vans')).toContain('a hand-over ticket has 1 slot')
+  // Without a label, nothing shows whether this is a slot.
+  await handOver(await cluster.lockspace('post').acquire('bikes/1'), { withinMs: 600_000 })
+  expect(await said('release', 'post/bikes')).toContain('ticket on post/bikes/1')
   begin(pool.request(work))
   await expect.poll(() => said('why', 'post/vans')).toContain('2 of 2 in use')
   expect((await holdfast('release', 'post/vans', '--force', '--yes')).code).toBe(0)

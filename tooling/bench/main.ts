@@ -8,6 +8,7 @@ import { type Change, compareCheckouts, hasTarget, lineOfChange } from './compar
 import { measureNames, nameTable } from './measure/names.ts'
 import { measureRanges, rangeTable } from './measure/ranges.ts'
 import type { Row } from './measure/row.ts'
+import { measureTools, toolTable } from './measure/tools.ts'
 import { groups, rows } from './rows/index.ts'
 import { machineTable, measureMachine, measureStages, stageTable } from './stages.ts'
 import { updatePages } from './update-pages.ts'
@@ -39,6 +40,7 @@ const [what] = positionals
 
 if (what === 'ranges') print(measureRanges(forMs), rangeTable)
 else if (what === 'names') print(measureNames(forMs), nameTable)
+else if (what === 'tools') print(await measureTools(scale), toolTable)
 else if (what === 'stages') print(await measureStages(forMs), stageTable)
 else if (what === 'machine') print(await measureMachine(forMs), machineTable)
 else if (values.beside === undefined) await measureTable(chosenRows())
@@ -51,7 +53,7 @@ function chosenRows(): readonly Row[] {
   const names = rows.map(({ name }) => name).join(', ')
   if (unknown !== undefined)
     stop(
-      `${unknown} is not measured: there are ${names}; ${[...groups.keys()].join(', ')}, ranges, names, stages, machine`,
+      `${unknown} is not measured: there are ${names}; ${[...groups.keys()].join(', ')}, ranges, names, tools, stages, machine`,
     )
   return rows.filter(({ name }) => what === undefined || asked.includes(name))
 }

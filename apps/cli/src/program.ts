@@ -1,6 +1,7 @@
 /** Defines the `holdfast` command line and its subcommands, runs it, and maps errors to exit codes. */
 import { readFileSync } from 'node:fs'
 import { readPath } from '@holdfast/driver/internal'
+import { visible } from '@holdfast/primitives/internal'
 import { Command, CommanderError, Option } from 'commander'
 import { readAccess } from './access/access.ts'
 import { type GlobalOptions, inAnyCase, terminalFor, withAccess } from './access/global-options.ts'
@@ -15,7 +16,6 @@ import { addUserCommands } from './commands/users/user-commands.ts'
 import { addCompletion } from './completion.ts'
 import { groupCommands, helpLayout } from './help.ts'
 import { EXIT, ExitError, exitCodeHelp } from './io/exit-code.ts'
-import { safeOutput } from './io/terminal.ts'
 import { printExitError, warnOn } from './io/warning.ts'
 import { wholeNumber } from './io/whole-number.ts'
 
@@ -74,7 +74,7 @@ function buildProgram({ command, onExitCode }: ProgramOptions): {
   // `runProgram` reports errors to programs as objects.
   program.configureOutput({
     outputError: (text, write) => {
-      if (!wantsJson(program)) write(safeOutput(withoutValue(text)))
+      if (!wantsJson(program)) write(`${inLines(withoutValue(text))}\n`)
     },
   })
   addRun(program, onExitCode)
@@ -98,6 +98,15 @@ function buildProgram({ command, onExitCode }: ProgramOptions): {
 /** The value of a mistyped flag may be a secret, and so may a URL without its flag. */
 function withoutValue(message: string): string {
   return message.replace(/(unknown option '[^=]*)=.*'/s, "$1'").replace(/:\/\/\S*@/g, '://')
+}
+
+/** Escapes what was typed in an error of the parser, whose only further line is a suggestion. */
+function inLines(error: string): string {
+  return error
+    .replace(/\n$/, '')
+    .split(/\n(?=\(Did you mean [\w ,-]+\?\)$)/)
+    .map(visible)
+    .join('\n')
 }
 
 function readVersion(): string {

@@ -1,6 +1,7 @@
 /** What the command shares with the console. It may change in any release. */
 export { busiestFirst, MANY_LOCKS } from './waits/busiest.ts'
 export { CIRCLE_MS, type Circle, isOwn, WaitGraph } from './waits/cycles.ts'
+export { countHeld } from './waits/held.ts'
 export {
   keyOf,
   keyOfSession,
@@ -22,6 +23,14 @@ export {
 export { runsInside } from './waits/nested-runs.ts'
 export { type Path, pathFrom } from './waits/path.ts'
 export { readSemaphore, rowKeyOf, semaphoreOf } from './waits/semaphores.ts'
-export { isMoving, isSlow, type Summary, summariesOf, summaryOf, usageOf } from './waits/summary.ts'
-export { type Survey, Surveyor } from './waits/survey.ts'
+export {
+  countOf,
+  isMoving,
+  isSlow,
+  type Summary,
+  summariesOf,
+  summaryOf,
+  usageOf,
+} from './waits/summary.ts'
+export { FIRST, type Survey, Surveyor } from './waits/survey.ts'
 export { findWaits, HOLDERS_MAX, type Step, type Wait } from './waits/waits.ts'

@@ -1,6 +1,8 @@
 // @module-tag slow
 import { once } from 'node:events'
 import { createServer } from 'node:http'
+import { handOver } from '@holdfast/client'
+import { semaphore } from '@holdfast/client/recipes'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { browserPath, launch } from './browser.ts'
 import { deadlock, serve } from './served.ts'
@@ -145,4 +147,31 @@ inChromium('another page gets nothing of the console, even with its address', as
   const answer = page.waitForResponse(served.address)
   await page.evaluate((address) => location.assign(address), served.address)
   expect((await answer).status()).toBe(403)
+})
+
+inChromium('the page shows who is next, all who share a lock, and names as written', async () => {
+  await using served = await serve()
+  const spaceOf = async (name: string) => (await served.program(name)).lockspace('shop')
+  const name = '👩‍💻 می‌خواهم'
+  for (let at = 1; at <= 11; at += 1)
+    await (await spaceOf(`reader-${at}`)).acquire(name, { mode: 'PR' })
+  for (const program of ['oldest', 'later', 'urgent']) {
+    const space = await spaceOf(program)
+    space.enqueue({ name, mode: 'EX', atHead: program === 'urgent' })
+    await space.whoHas(name)
+  }
+  const jobs = await spaceOf('jobs')
+  for (const _ of [1, 2]) await semaphore(jobs, 'exports', { slots: 3 }).acquire()
+  await handOver(await jobs.acquire('parcel'))
+  await jobs.acquire('a\u202eb')
+  const { page, faults, says } = await open(served.address)
+  await says('#waits a', `shop/${name}`)
+  await says('#locks', 'shop/hex:61e280ae62')
+  await says('#locks h2', 'Locks: 15 held')
+  await says('#chain details', `urgent → shop/${name}: next, for EX`)
+  await says('#chain details', '2 more calls')
+  await says('#chain details', '3 more holders')
+  expect(await page.locator('#chain .box:has-text("reader-")').count()).toBe(8)
+  await page.screenshot({ path: '/tmp/e-shot.png', fullPage: true })
+  expect(faults).toEqual([])
 })

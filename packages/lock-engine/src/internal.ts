@@ -14,6 +14,7 @@ export type {
 export type { Census, SpaceCensus } from './inspect/census.ts'
 export type { LockSummary } from './inspect/lock-summary.ts'
 export type { EngineLockReport, HeldReport } from './inspect/reports.ts'
+export { IntervalTree } from './master/interval-tree.ts'
 export type { GrantTerms, LockFilter, LockRange, ResourceName } from './model/calls.ts'
 export {
   type Claim,

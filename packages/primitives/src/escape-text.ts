@@ -1,10 +1,11 @@
 /** Escapes untrusted text for display. Logs, the terminal and all errors use this one rule. */
 
 /**
- * What a terminal may obey or hide: controls, line separators, and marks of format or direction. A joiner behind a
- * character outside ASCII stays, because Persian words and emoji need it.
+ * What a terminal may obey or hide: controls, line separators, and marks of format or direction. What Persian words
+ * and emoji need stays: a joiner behind a character outside ASCII or before an Arabic letter, and the tags of a flag.
  */
-const UNSAFE = /(?!(?<=\P{ASCII})[\u200c\u200d])[\p{C}\p{Zl}\p{Zp}]/gu
+const UNSAFE =
+  /(?!(?<=\P{ASCII})[\u200c\u200d]|[\u200c\u200d]\p{Script=Arabic}|(?<=\u{1f3f4}[\u{e0030}-\u{e007a}]{0,6})[\u{e0030}-\u{e007f}])[\p{C}\p{Zl}\p{Zp}]/gu
 
 /** Escapes untrusted text: a character that a terminal may interpret or hide becomes `\u{1b}` or the like. */
 export function visible(text: string): string {

@@ -103,3 +103,18 @@ test.each([7, 8])('a client of version %i gets only the pong that it knows', (ve
   const [pong] = tell({ kind: 'pong', call: 2, sent: 0, authorityMs: 9, isRecovering: true })
   expect(pong.isRecovering).toBe(version === 7 ? undefined : true)
 })
+
+test.each([7, 8])('a node of version %i gets only the filter that it knows', (version) => {
+  const client = new wire.PeerVersion()
+  client.heardEvent({ ...pong, version })
+  const { filter } = client.callFor({ kind: 'query', call: 2, what: 'locks', filter: { first: 1 } })
+  expect(filter).toEqual(version === 7 ? {} : { first: 1 })
+})
+
+test.each([7, 8])('a client of version %i gets only the counts that it knows', (version) => {
+  const node = new wire.PeerVersion()
+  node.heardCall({ ...ping, version })
+  const members = [{ counts: { grants: 1, waitedMs: 2, orphans: 3 } }]
+  const [{ status }] = node.eventsFor([{ kind: 'report', call: 2, status: { members } }])
+  expect(status.members[0].counts.orphans).toBe(version === 7 ? undefined : 3)
+})

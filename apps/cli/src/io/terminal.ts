@@ -6,8 +6,8 @@ import { ENDLESS, type Screen, screenOf } from './screen.ts'
 export interface Terminal {
   /** Prints data, for people or (with `json`) for programs. */
   print(text: string): void
-  /** Prints a progress message to standard error. With `json` it is one object per line. */
-  tell(sentence: string, fields?: Readonly<Record<string, unknown>>): void
+  /** Prints a progress message to standard error. With `json` it is one object per line. Only a list gives several lines. */
+  tell(sentence: string | readonly string[], fields?: Readonly<Record<string, unknown>>): void
   readonly json: boolean
   /** True when messages go to a terminal, which may have colours and be redrawn. */
   readonly isLive: boolean
@@ -44,7 +44,10 @@ export function createTerminal(options: TerminalOptions): Terminal {
     },
     print: (text) => void stdout.write(`${safeOutput(text, isPainted)}\n`),
     tell(sentence, fields = {}) {
-      const text = json ? toJson({ message: sentence, ...fields }) : safeOutput(sentence, isLive)
+      const lines = [sentence].flat()
+      const text = json
+        ? toJson({ message: lines.join('\n'), ...fields })
+        : lines.map((line) => safeOutput(line, isLive).replace(/[\n\t]/g, visible)).join('\n')
       stderr.write(`${text}\n`)
     },
     write: (text) => void stderr.write(safeOutput(text, isLive)),

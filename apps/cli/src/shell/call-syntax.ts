@@ -31,7 +31,7 @@ type FieldsOf<Name extends NodeCallKind> = Omit<
   (Name extends 'query' ? { readonly filter?: Filter } : unknown)
 
 /** In the shell, `details` shows the blocking locks. */
-type Filter = Omit<LockFilter, 'inTheWayOf'>
+type Filter = Omit<LockFilter, 'inTheWayOf' | 'first'>
 
 const sessionIdKind: Kind<string> = {
   form: 'SESSION',

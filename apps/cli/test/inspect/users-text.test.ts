@@ -34,6 +34,14 @@ const COMMANDS = [
   ['release', 'plain'],
   ['run', '-n', 'plain', 'true'],
   ['locks', '--session', odd('typed')],
+  ...['why', 'show', 'release', 'drain', 'end-session', 'timing'].map((one) => [one, odd('typed')]),
+  ['locks', '--space', odd('typed')],
+  ['locks', '--resource', odd('typed')],
+  ['locks', '--node', odd('typed')],
+  ['why', '--space', odd('typed'), 'plain'],
+  ['run', '-n', '--space', odd('space'), odd('name'), 'true'],
+  ['status', odd('--flag')],
+  [odd('command')],
   ['status', '--token-file', odd('file')],
 ].flatMap((words) => [words, words.toSpliced(1, 0, '--json')])
 

@@ -9,6 +9,9 @@ export class Tunnel {
   readonly #sockets = new Set<Socket>()
   #isSilent = false
 
+  /** The bytes that have come from the node. */
+  received = 0
+
   static async open(node: string): Promise<Tunnel> {
     const tunnel = new Tunnel()
     tunnel.#server.on('connection', (near) => {
@@ -16,6 +19,9 @@ export class Tunnel {
       const far = connect({ port: Number(new URL(node).port), host: '127.0.0.1', noDelay: true })
       tunnel.#sockets.add(near)
       pipeline(near, far, near, () => far.destroy())
+      far.on('data', ({ length }) => {
+        tunnel.received += length
+      })
     })
     await once(tunnel.#server.listen(0, '127.0.0.1'), 'listening')
     return tunnel

@@ -21,6 +21,8 @@ export interface State {
   readonly history: readonly Sample[]
   /** How far the charts look back, in seconds. */
   readonly span: number
+  /** The time since the last sample. */
+  readonly sampleAgeMs: number
 }
 
 export interface Health {
@@ -146,7 +148,7 @@ export interface Box {
   readonly detail: string
   /** Present for a program: the name of its session, as commands take it. */
   readonly session?: string
-  /** True for the box that stands for the rest of a queue. */
+  /** True for the box that stands for the rest of a queue, or of the holders. */
   readonly isRest?: true
   /** Present for a lock. */
   readonly key?: string

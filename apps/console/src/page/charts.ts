@@ -1,6 +1,6 @@
 import UPlot from 'uplot'
 import type { Sample } from '../model/responses.ts'
-import { count, duration } from './parts.ts'
+import { count, duration, FRESH_MS } from './parts.ts'
 
 interface Measure {
   readonly title: string
@@ -15,6 +15,11 @@ const MEASURES: readonly Measure[] = [
   { title: 'Longest wait', field: 'longestWaitMs', words: duration },
 ]
 
+/** How old the last value of a chart is; 0 while it is fresh. */
+interface Age {
+  readonly ms: number
+}
+
 const HEIGHT = 84
 /** Candidate tick intervals of the time axis, in seconds. */
 const STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300]
@@ -22,7 +27,10 @@ const STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300]
 /** The small charts. Each shows its last value as text, or the value under the pointer. */
 export class Charts {
   readonly element: HTMLElement = document.createElement('div')
-  readonly #plots = MEASURES.map((measure) => ({ measure, plot: addPlot(this.element, measure) }))
+  readonly #plots = MEASURES.map((measure) => {
+    const age = { ms: 0 }
+    return { measure, age, plot: addPlot(this.element, measure, age) }
+  })
 
   #samples: readonly Sample[] = []
 
@@ -32,6 +40,17 @@ export class Charts {
 
   get lastTime(): number {
     return this.#samples.at(-1)?.time ?? 0
+  }
+
+  /** Marks the charts whose last value is old. Those of the waits repeat the last answer until the next one. */
+  showAge(sampleMs: number, waitsMs: number): void {
+    for (const { measure, age, plot } of this.#plots) {
+      const isOfWaits = measure.field === 'waiting' || measure.field === 'longestWaitMs'
+      const ms = Math.max(sampleMs, isOfWaits ? waitsMs : 0)
+      const before = age.ms
+      age.ms = ms > FRESH_MS ? ms : 0
+      if (age.ms !== before) plot.redraw(false, true)
+    }
   }
 
   /** Adds samples, and forgets those that are more than `span` seconds older. */
@@ -47,7 +66,7 @@ export class Charts {
   }
 }
 
-function addPlot(parent: HTMLElement, { title, words }: Measure): UPlot {
+function addPlot(parent: HTMLElement, { title, words }: Measure, age: Age): UPlot {
   const figure = parent.appendChild(document.createElement('figure'))
   const caption = figure.appendChild(document.createElement('figcaption'))
   const figureNow = document.createElement('b')
@@ -61,9 +80,12 @@ function addPlot(parent: HTMLElement, { title, words }: Measure): UPlot {
       time === undefined ? title : `At ${new Date(1_000 * time).toLocaleTimeString('en-GB')}`
     const value = values[cursor.idx ?? values.length - 1] ?? undefined
     figureNow.textContent = value === undefined ? '–' : words(value)
+    figure.classList.toggle('stale', age.ms > 0)
+    figure.title = age.ms > 0 ? `As of ${duration(age.ms)} ago` : ''
+    if (age.ms > 0 && time === undefined) figureNow.textContent = `${duration(age.ms)} old`
   }
   const plot = new UPlot(
-    { ...optionsOf(words), hooks: { setCursor: [updateCaption], draw: [updateCaption] } },
+    { ...optionsOf(words, age), hooks: { setCursor: [updateCaption], draw: [updateCaption] } },
     [[], []],
     frame,
   )
@@ -74,7 +96,7 @@ function addPlot(parent: HTMLElement, { title, words }: Measure): UPlot {
   return plot
 }
 
-function optionsOf(words: Measure['words']): UPlot.Options {
+function optionsOf(words: Measure['words'], age: Age): UPlot.Options {
   // A canvas cannot use CSS variables.
   const colour = (name: string) => (): string =>
     getComputedStyle(document.body).getPropertyValue(name)
@@ -101,7 +123,8 @@ function optionsOf(words: Measure['words']): UPlot.Options {
         gap: 4,
         grid,
         splits: (plot, _, min, max) => ticksOf(min, max, plot.width),
-        values: (_, times) => times.map((time) => formatAgo((times.at(-1) ?? time) - time)),
+        values: (_, times) =>
+          times.map((time) => formatAgo((times.at(-1) ?? time) - time + age.ms / 1_000)),
       },
       {
         ...axis,

@@ -17,16 +17,18 @@ const LINE_MAX = 26
 const LINES_MAX = 3
 /** A wider drawing scrolls on a phone, because its letters would get too small. */
 const WIDE = 480
+/** A wider drawing is tried from left to right, which stacks many holders. */
+const WIDTH_MAX = 800
 const LABEL = { width: 66, height: 28, labelpos: 'c' } as const
 
 export function drawChain({ name, boxes, arrows, hasMore }: Chain): Content {
   if (name === '') return note('No program waits. Choose a lock to see its holders.')
   if (arrows.length === 0) return note(`No program has or wants ${name}.`)
-  const graph = new Graph()
-  graph.setGraph({ ranksep: 30, nodesep: 14, edgesep: 14, marginx: 4, marginy: 4 })
-  for (const box of boxes) graph.setNode(box.id, sizeOf(box))
-  for (const { from, to } of arrows) graph.setEdge(from, to, { ...LABEL })
-  layout(graph)
+  const upright = layOut(boxes, arrows, 'TB')
+  const graph =
+    (upright.graph().width ?? 0) > WIDTH_MAX
+      ? narrower(upright, layOut(boxes, arrows, 'LR'))
+      : upright
   const { width = 0, height = 0 } = graph.graph()
   const inCircle = new Set(arrows.filter((one) => one.isInCircle).map(({ from }) => from))
   const titles = new Map(boxes.map(({ id, title }) => [id, title]))
@@ -44,8 +46,21 @@ export function drawChain({ name, boxes, arrows, hasMore }: Chain): Content {
       </svg>
     </div>
     ${note(inCircle.size > 0 && 'The thick arrows are a deadlock. It lasts until one of its locks or calls ends.')}
-    ${note(hasMore && 'More programs hold or wait than are drawn.')}
+    ${note(hasMore && 'More programs wait than are drawn.')}
     <details><summary>As text</summary><ul>${arrows.map((arrow) => html`<li>${sentenceOf(arrow)}</li>`)}</ul></details>`
+}
+
+function layOut(boxes: readonly Box[], arrows: readonly Arrow[], rankdir: 'TB' | 'LR'): Graph {
+  const graph = new Graph()
+  graph.setGraph({ rankdir, ranksep: 30, nodesep: 14, edgesep: 14, marginx: 4, marginy: 4 })
+  for (const box of boxes) graph.setNode(box.id, sizeOf(box))
+  for (const { from, to } of arrows) graph.setEdge(from, to, { ...LABEL })
+  layout(graph)
+  return graph
+}
+
+function narrower(a: Graph, b: Graph): Graph {
+  return (a.graph().width ?? 0) <= (b.graph().width ?? 0) ? a : b
 }
 
 function labelOf({ words, forMs }: Arrow): string {

@@ -6,11 +6,21 @@ import { type Actions, layout, type PageState } from './layout.ts'
 import { chosenKey } from './parts.ts'
 
 const EVERY_MS = 1_000
+/** The server answers within two seconds, whatever the cluster does. */
+const TIMEOUT_MS = 5_000
 /** Debounce time for the search, because each search makes the nodes scan all names. */
 const TYPING_MS = 200
 
 const charts = new Charts()
-const shown: PageState = { search: '', key: chosenKey(), isPaused: false, isDisconnected: false }
+const shown: PageState = {
+  search: '',
+  key: chosenKey(),
+  isPaused: false,
+  isDisconnected: false,
+  silentMs: 0,
+}
+/** When the last state came, by the wall clock: the other one may stand still while a laptop sleeps. */
+let heardAt = Date.now()
 let typing: ReturnType<typeof setTimeout> | undefined
 /** The link that has opened the chain. */
 let opener: Element | null = null
@@ -31,6 +41,9 @@ const actions: Actions = {
 }
 
 function show(): void {
+  shown.silentMs = Date.now() - heardAt
+  const { sampleAgeMs = 0, use } = shown.state ?? {}
+  charts.showAge(shown.silentMs + sampleAgeMs, shown.silentMs + (use?.ageMs ?? 0))
   // A row that moves in its table loses the focus.
   const focused = document.activeElement
   render(layout(shown, actions, charts.element), document.body)
@@ -42,13 +55,16 @@ function focus(element: Element | null, options?: FocusOptions): void {
 }
 
 async function fetchJson<Answer>(path: string, of = ''): Promise<Answer> {
-  const response = await fetch(`${path}?${new URLSearchParams({ of })}`)
+  const response = await fetch(`${path}?${new URLSearchParams({ of })}`, {
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  })
   if (!response.ok) throw new Error(await response.text())
   return (await response.json()) as Answer
 }
 
 async function readState(): Promise<void> {
   shown.state = await fetchJson<State>('state', String(charts.lastTime))
+  heardAt = Date.now()
   charts.add(shown.state.history, shown.state.span)
 }
 
@@ -93,6 +109,8 @@ addEventListener('keydown', (event) => {
 })
 
 show()
+// The data ages whether or not an answer comes.
+setInterval(() => document.hidden || show(), EVERY_MS)
 for (;;) {
   const pause = new Promise((resolve) => setTimeout(resolve, EVERY_MS))
   // A hidden page need not poll: the server keeps the history.

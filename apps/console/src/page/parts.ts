@@ -38,9 +38,10 @@ export function note(text: string | false): Content {
 export function reading<Value>(
   read: QueryResult<Value> | undefined,
   content: (value: Value) => Content,
+  silentMs: number,
 ): Content {
   if (read?.value === undefined) return note(read?.fault ?? 'Reading…')
-  const { value, ageMs } = read
+  const [value, ageMs] = [read.value, read.ageMs + silentMs]
   return html`${content(value)}${note(ageMs > FRESH_MS && `As of ${duration(ageMs)} ago.`)}`
 }
 

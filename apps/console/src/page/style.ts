@@ -51,7 +51,8 @@ main {
   max-width: 1600px; margin: 0 auto; padding: 12px 16px 16px;
   grid-template-columns: minmax(0, 6fr) minmax(0, 5fr); grid-template-rows: auto 1fr auto auto;
 }
-main.stale { filter: grayscale(1); }
+main.stale, figure.stale > div { filter: grayscale(1); }
+figure.stale b { color: var(--warn); }
 #charts { grid-column: 1 / -1; grid-template-columns: repeat(4, minmax(0, 1fr)); }
 #chain { grid-row: span 2; display: flex; flex-direction: column; }
 section, figure {

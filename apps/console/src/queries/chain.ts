@@ -9,12 +9,12 @@ import { keyOfSession, nameOfSession } from '../waits/keys.ts'
 import { isAuxiliary, kindOf, modeOf, rowNameOf } from '../waits/kinds.ts'
 import { pathFrom } from '../waits/path.ts'
 import { partOf, rowKeyOf } from '../waits/semaphores.ts'
-import { type Summary, usageOf } from '../waits/summary.ts'
-import type { Step, Wait } from '../waits/waits.ts'
+import { countOf, type Summary, usageOf } from '../waits/summary.ts'
+import { byQueuePosition, HOLDERS_MAX, type Step, type Wait } from '../waits/waits.ts'
 import { hostAndPidOf, linkOf, programOf } from './rows.ts'
 import type { Snapshot } from './snapshot.ts'
 
-/** The limit on arrows of one kind into or out of a box. Arrows on the path to a wait cycle are exempt. */
+/** How many of a holder's waits are drawn. Arrows on the path to a wait cycle are exempt. */
 const FAN_MAX = 2
 const BOXES_MAX = 40
 
@@ -24,15 +24,32 @@ export function chainOf(
   locks: readonly LockReport[],
   snapshot: Snapshot,
 ): Chain {
-  const waits = snapshot.waits.filter(({ call }) => rowKeyOf(call) === key)
+  const waits = snapshot.waits.filter(({ call }) => rowKeyOf(call) === key).sort(byTurn)
   const lock = waits[0]?.call ?? locks[0]
   const name = lock ? rowNameOf(lock) : writeResource(resource)
   const drawing = new Drawing(snapshot, waits)
   drawing.addLock({ key, name })
   const { waiting = 0 } = snapshot.contended.find((one) => one.key === key) ?? {}
+  const holders = locks.filter((lock) => lock.granted && !isAuxiliary(lock))
   if (waits.length > 0) drawing.followQueue(waits, waiting)
-  else drawing.followHolders(locks.filter((lock) => lock.granted && !isAuxiliary(lock)))
+  else
+    drawing.followHolders(
+      holders,
+      holders.reduce((sum, holder) => sum + countOf(holder), 0),
+    )
   return { name, ...drawing.finish() }
+}
+
+/** The order of the grants, which a failover or `atHead` makes differ from that of the ages. */
+function byTurn({ call: a }: Wait, { call: b }: Wait): number {
+  // A caller that asks for a slot has left the queue of its semaphore.
+  const isQueued = (call: LockReport): number =>
+    Number(partOf(call) !== undefined && call.wantedRange !== undefined)
+  return isQueued(a) - isQueued(b) || byQueuePosition(a, b)
+}
+
+function more(count: number, noun: string): string {
+  return `${count.toLocaleString('en')} more ${noun}${count === 1 ? '' : 's'}`
 }
 
 function wordsOfHolder(holder: LockReport): string {
@@ -41,7 +58,10 @@ function wordsOfHolder(holder: LockReport): string {
   return `${holder.orphan === true ? 'orphan' : 'held'} in ${holder.granted}`
 }
 
-function wordsOfCall(call: LockReport): string {
+function wordsOfCall(call: LockReport, isNext: boolean): string {
+  // A call for another range may be granted out of turn.
+  if (isNext && (partOf(call) || call.wantedRange === undefined))
+    return kindOf(call) ? 'is next' : `next, for ${call.wanted}`
   return isStandby(call) ? 'stands by' : `wants ${partOf(call) ? 'a slot' : call.wanted}`
 }
 
@@ -62,6 +82,10 @@ class Drawing {
   readonly #arrows = new Map<string, Arrow>()
   /** The waits to draw. Drawing one adds those of its blockers. */
   readonly #due = new Set<Wait>()
+  /** The holders that have an arrow, and how many each lock has in all, by its key. */
+  readonly #holders = new Map<string, { readonly drawn: Set<LockReport>; readonly count: number }>()
+  /** The first of several calls in the chosen lock's queue. */
+  #next: LockReport | undefined
   #hasMore = false
 
   constructor({ waits, sessions, circles, contended }: Snapshot, starts: readonly Wait[]) {
@@ -79,19 +103,22 @@ class Drawing {
     return key
   }
 
-  /** Draws the longest wait and those on the path to a wait cycle. One box stands for all others. */
+  /** Draws the call that is next and those on the path to a wait cycle. One box stands for all others. */
   followQueue(waits: readonly Wait[], waiting: number): void {
+    if (waiting > 1) this.#next = waits[0]?.call
     const drawn = waits.filter(({ call }, at) => at === 0 || waiting <= 2 || this.#matters(call))
     for (const wait of drawn) this.#due.add(wait)
-    const next = waits.find((wait) => !drawn.includes(wait))
+    const [oldest] = waits
+      .filter((wait) => !this.#due.has(wait))
+      .sort((a, b) => b.call.forMs - a.call.forMs)
     const count = waiting - drawn.length
-    if (next === undefined || count <= 0) return
-    const title = `${count.toLocaleString('en')} more ${count === 1 ? 'call' : 'calls'}`
+    if (oldest === undefined || count <= 0) return
+    const title = more(count, 'call')
     this.#boxes.set('rest', { id: 'rest', title, detail: '', isRest: true })
-    const { forMs } = next.call
+    const { forMs } = oldest.call
     this.#addArrow({
       from: 'rest',
-      to: rowKeyOf(next.call),
+      to: rowKeyOf(oldest.call),
       words: 'queued',
       forMs,
       isInCircle: false,
@@ -111,11 +138,13 @@ class Drawing {
     for (const wait of this.#choose(firsts, ({ call }) => this.#matters(call))) this.#due.add(wait)
   }
 
-  followHolders(holders: readonly LockReport[], inCircle?: LockReport): void {
-    for (const holder of this.#choose(
-      holders,
-      (one) => one === inCircle || this.#onPath.has(one),
-    )) {
+  /** `count`: how many holders their lock has. One box stands for those that are not drawn. */
+  followHolders(holders: readonly LockReport[], count: number, inCircle?: LockReport): void {
+    for (const holder of holders) {
+      const key = rowKeyOf(holder)
+      const { drawn } = this.#holders.get(key) ?? { drawn: new Set<LockReport>() }
+      if (drawn.size >= HOLDERS_MAX && holder !== inCircle && !this.#onPath.has(holder)) continue
+      this.#holders.set(key, { drawn: drawn.add(holder), count })
       // During a conversion the report has the time of the conversion.
       const time = holder.queue === 'granted' ? { forMs: holder.forMs } : {}
       const [from, to] = [this.addLock(linkOf(holder)), this.#addProgram(holder)]
@@ -134,6 +163,17 @@ class Drawing {
     for (const wait of this.#due) {
       if (this.#boxes.size < BOXES_MAX) this.#addWait(wait)
       else this.#hasMore = true
+    }
+    for (const [key, { drawn, count }] of this.#holders) {
+      if (count <= drawn.size) continue
+      const id = `${key} rest`
+      this.#boxes.set(id, {
+        id,
+        title: more(count - drawn.size, 'holder'),
+        detail: '',
+        isRest: true,
+      })
+      this.#addArrow({ from: key, to: id, words: 'also held', isInCircle: false })
     }
     const arrows = this.#withoutFalseLoops([...this.#arrows.values()])
     return { boxes: [...this.#boxes.values()], arrows, hasMore: this.#hasMore }
@@ -168,8 +208,14 @@ class Drawing {
     const step = this.#steps.get(call)
     const isInCircle = step !== undefined
     const [from, to] = [this.#addProgram(call), this.addLock(linkOf(call))]
-    this.#addArrow({ from, to, words: wordsOfCall(call), forMs: call.forMs, isInCircle })
-    this.followHolders(holders, step?.blocker)
+    this.#addArrow({
+      from,
+      to,
+      words: wordsOfCall(call, call === this.#next),
+      forMs: call.forMs,
+      isInCircle,
+    })
+    this.followHolders(holders, this.#rows.get(to)?.holders ?? 0, step?.blocker)
     if (behind === undefined) return
     this.#addArrow({ from, to: this.#addProgram(behind), words: 'is behind', isInCircle })
     const ahead = this.#graph.waitOf(behind)

@@ -2,11 +2,13 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster, LockQueryFilter, LockReport } from '@holdfast/client'
 import type { Chain, Health, LockList, QueryResult, State, Usage } from '../model/responses.ts'
+import { addressOf } from '../waits/keys.ts'
 import { readSemaphore, SEMAPHORE } from '../waits/semaphores.ts'
+import { HOLDERS_MAX } from '../waits/waits.ts'
 import { chainOf } from './chain.ts'
 import { healthOf } from './health.ts'
 import { History, SPAN } from './history.ts'
-import { addressOf, listLocks, namesOf, searchLocks } from './locks.ts'
+import { listLocks, namesOf, searchLocks } from './locks.ts'
 import { type Snapshot, takeSnapshot } from './snapshot.ts'
 import { ThrottledQuery, ThrottledQueryCache } from './throttled-query.ts'
 
@@ -19,9 +21,9 @@ const LISTS = { pauseMs: 1_700, pauseMsMax: 60_000 }
 const FIRST_PAUSES_MS = [750, 750, 750, 750]
 const PAUSE_MS = 3_000
 /** How many locks of a selected resource are read. They show its holders when no call waits. */
-const CHOSEN_MAX = 10
-/** The same for a semaphore, which has at most so many slots. */
-const PARTS_MAX = 1_000
+const CHOSEN_MAX = 10_000
+/** While the waits have gone unanswered for so long, their charts have a gap, and do not repeat the last answer. */
+const OVERDUE_MS = 4_000
 const NO_CHAIN = { name: '', boxes: [], arrows: [], hasMore: false }
 
 export class ConsoleQueries {
@@ -36,6 +38,7 @@ export class ConsoleQueries {
   readonly #chains = new ThrottledQueryCache((key) => this.#readChain(key), STEADY)
   /** Absent while the waits are not known. */
   #seen: Snapshot | undefined
+  #isOverdue = false
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster
@@ -54,7 +57,13 @@ export class ConsoleQueries {
   async state(since: number): Promise<State> {
     const use = await this.#use()
     const health = await this.#health.read()
-    return { health, use, history: this.#history.since(since), span: SPAN }
+    return {
+      health,
+      use,
+      history: this.#history.since(since),
+      span: SPAN,
+      sampleAgeMs: this.#history.ageMs,
+    }
   }
 
   locks(search: string): Promise<QueryResult<LockList>> {
@@ -69,12 +78,14 @@ export class ConsoleQueries {
   async #use(): Promise<QueryResult<Usage>> {
     const { value, ...reading } = await this.#snapshotQuery.read()
     this.#seen = value
+    this.#isOverdue = reading.pendingMs > OVERDUE_MS
     return value === undefined ? reading : { ...reading, value: value.use }
   }
 
   async #readHealth(): Promise<Health> {
     const status = await this.#cluster.status({ counts: true })
-    const isKnown = status.trouble === undefined && this.#seen?.isPartial === false
+    const isKnown =
+      status.trouble === undefined && this.#seen?.isPartial === false && !this.#isOverdue
     this.#history.add(status, isKnown ? this.#seen?.use : undefined)
     return healthOf(status)
   }
@@ -89,18 +100,18 @@ export class ConsoleQueries {
     const names = namesOf(isSemaphore ? key.slice(SEMAPHORE.length) : key)
     const resource = { space: names[0] ?? '', path: names.slice(1, -1), name: names.at(-1) ?? '' }
     const locks = await (isSemaphore
-      ? readSemaphore(resource, (filter) => this.#firstLocks(filter, PARTS_MAX))
-      : this.#firstLocks({ resource: addressOf(names) }, CHOSEN_MAX))
+      ? readSemaphore(resource, (filter) => this.#firstLocks(filter))
+      : this.#firstLocks({ resource: addressOf(names), first: HOLDERS_MAX }))
     return chainOf({ key, resource }, locks, await this.#currentSnapshot())
   }
 
-  async #firstLocks(filter: LockQueryFilter, most: number): Promise<readonly LockReport[]> {
+  async #firstLocks(filter: LockQueryFilter): Promise<readonly LockReport[]> {
     const locks: LockReport[] = []
     const onPartial = (): never => {
       throw new Error('The holders are not known while the cluster recovers.')
     }
     for await (const lock of listLocks(this.#cluster, filter, onPartial)) {
-      if (locks.push(lock) === most) break
+      if (locks.push(lock) === CHOSEN_MAX) break
     }
     return locks
   }

@@ -14,7 +14,12 @@ export class History {
   #samples: readonly Sample[] = []
   /** Keyed by incarnation, because a member's counters reset when it restarts. */
   #counts = new Map<string, Counts>()
-  #countedAt = 0
+  #countedAt = performance.now()
+
+  /** The time since the last sample. */
+  get ageMs(): number {
+    return performance.now() - this.#countedAt
+  }
 
   /** The samples after that time. All of them when the clock has been set back meanwhile. */
   since(time: number): readonly Sample[] {

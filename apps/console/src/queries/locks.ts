@@ -1,5 +1,5 @@
 /** The console's queries for locks. None of them reads all locks of a large cluster. */
-import type { Cluster, LockQueryFilter, LockReport, ResourceAddress } from '@holdfast/client'
+import type { Cluster, LockQueryFilter, LockReport } from '@holdfast/client'
 import { hasInName } from '@holdfast/lock-engine/internal'
 import type { LockList, LockRow } from '../model/responses.ts'
 import type { Semaphores } from '../waits/semaphores.ts'
@@ -32,8 +32,9 @@ export async function searchLocks(
     Buffer.from(part, at % 2 === 0 ? 'utf8' : 'hex')
   // Every full name contains a slash.
   const search = Buffer.concat((text || '/').split(/hex:((?:[\da-f]{2})+)/).map(bytesOf))
+  if (search.length > 255) throw new RangeError('A search has at most 255 bytes.')
   const marks = { hasMore: false, isPartial: false }
-  const locks = listLocks(cluster, { search: search.subarray(0, 255) }, () => {
+  const locks = listLocks(cluster, { search, first: 1 }, () => {
     marks.isPartial = true
   })
   const found = new Map<string, LockRow>()
@@ -54,9 +55,4 @@ export async function searchLocks(
 export function namesOf(key: string): readonly string[] {
   if (/^\[("([^"\\]|\\.)+",)+"([^"\\]|\\.)+"\]$/.test(key)) return JSON.parse(key) as string[]
   throw new TypeError('This link names no lock. Choose one in a table.')
-}
-
-export function addressOf(names: readonly string[]): ResourceAddress {
-  const [space = '', ...path] = names.map((name) => Buffer.from(name, 'latin1'))
-  return { space, name: path.pop() ?? '', path }
 }

@@ -3,6 +3,7 @@ import type { Cluster, SessionReport } from '@holdfast/client'
 import type { Part, Usage } from '../model/responses.ts'
 import { busiestFirst } from '../waits/busiest.ts'
 import type { Circle } from '../waits/cycles.ts'
+import { countHeld } from '../waits/held.ts'
 import { keyOfSession } from '../waits/keys.ts'
 import { hasStandbys } from '../waits/summary.ts'
 import { type Survey, Surveyor } from '../waits/survey.ts'
@@ -29,11 +30,11 @@ export async function takeSnapshot(cluster: Cluster): Promise<Snapshot> {
   for await (const session of cluster.sessions({ onPartial })) found.push(session)
   const sessions = busiestFirst(found)
   const surveyor = new Surveyor(CONTENDED_MAX)
-  await surveyor.read((filter) => listLocks(cluster, filter, onPartial))
+  await surveyor.read((filter) => listLocks(cluster, filter, onPartial), sessions)
   const survey = surveyor.finish(sessions)
   const { circles, contended, isCut } = survey
   const use = {
-    held: sessions.reduce((sum, { held }) => sum + held, 0),
+    held: await countHeld(cluster, sessions),
     waiting: contended.reduce((sum, { waiting }) => sum + waiting, 0),
     longestWaitMs: contended
       .filter((row) => !hasStandbys(row))

@@ -1,5 +1,5 @@
 /** The keys and names of sessions and resources. */
-import type { LockReport, ResourceName, SessionReport } from '@holdfast/client'
+import type { LockReport, ResourceAddress, ResourceName, SessionReport } from '@holdfast/client'
 
 /** The session's name at its current node, as queries take it: `n1/3`. */
 export function sessionOf({ node, session }: Pick<LockReport, 'node' | 'session'>): string {
@@ -31,4 +31,10 @@ export function nameOfSession(of: OfSession): string {
 /** A unique string for each resource, whatever bytes its names contain. */
 export function keyOf({ space, path = [], name }: ResourceName): string {
   return JSON.stringify([space, ...path, name])
+}
+
+/** The resource with these names, the lockspace first, as queries take it. */
+export function addressOf(names: readonly string[]): ResourceAddress {
+  const [space = '', ...path] = names.map((name) => Buffer.from(name, 'latin1'))
+  return { space, name: path.pop() ?? '', path }
 }

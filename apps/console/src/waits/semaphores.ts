@@ -34,7 +34,7 @@ export async function readSemaphore(
   semaphore: ResourceName,
   list: (filter: LockQueryFilter) => Promise<readonly LockReport[]>,
 ): Promise<readonly LockReport[]> {
-  const [locks, known] = [await list(searchFor(semaphore)), new Semaphores()]
+  const [locks, known] = [await list({ ...searchFor(semaphore), first: 1 }), new Semaphores()]
   for (const lock of locks) known.note(lock)
   const key = SEMAPHORE + keyOf(semaphore)
   return locks.map((lock) => known.mark(lock)).filter((lock) => rowKeyOf(lock) === key)

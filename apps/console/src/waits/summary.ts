@@ -26,6 +26,11 @@ export interface Summary {
   isInCircle: boolean
 }
 
+/** How many locks this one stands for, in a list with `first`. */
+export function countOf({ alike = 0 }: LockReport): number {
+  return 1 + alike
+}
+
 /** Counts the lock in its row. */
 export function addTo(rows: Map<string, Summary>, lock: LockReport): void {
   const [key, kind, part] = [rowKeyOf(lock), kindOf(lock), partOf(lock)]
@@ -35,11 +40,11 @@ export function addTo(rows: Map<string, Summary>, lock: LockReport): void {
   if (kind !== undefined) row.kind = kind
   if (part?.slots !== undefined) row.slots = Math.max(row.slots ?? 0, part.slots)
   if (lock.granted !== undefined && !isAuxiliary(lock)) {
-    row.holders += 1
+    row.holders += countOf(lock)
     if (row.holder === undefined || goesFirst(lock, row.holder)) row.holder = lock
   }
   const isWaiting = lock.queue !== 'granted'
-  row.waiting += part?.waiting ?? Number(isWaiting)
+  row.waiting += countOf(lock) * (part?.waiting ?? Number(isWaiting))
   if (isWaiting && lock.forMs > (row.longest?.forMs ?? -1)) row.longest = lock
 }
 

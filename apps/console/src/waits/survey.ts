@@ -1,7 +1,8 @@
 /** The contention analysis shared by `status`, `watch`, `locks`, `why` and the console. */
 import type { LockQueryFilter, LockReport, SessionReport } from '@holdfast/client'
 import { CIRCLE_MS, type Circle, WaitGraph } from './cycles.ts'
-import { keyOf, keyOfSession } from './keys.ts'
+import { addressOf, keyOf, keyOfSession } from './keys.ts'
+import { Parties } from './parties.ts'
 import { rowKeyOf, Semaphores } from './semaphores.ts'
 import { addTo, hasStandbys, isSlow, type Summary } from './summary.ts'
 import { findWaits, type Wait } from './waits.ts'
@@ -21,6 +22,13 @@ export interface Survey {
   readonly isCut: boolean
 }
 
+/** How many holders of a resource, and how many calls of each of its queues, are read one by one. */
+export const FIRST = 32
+/** The same while a holder's program waits, perhaps in a task that only one of the other calls would reveal. */
+const FIRST_IN_DOUBT = 2_000
+
+type List = (filter: LockQueryFilter) => AsyncIterable<LockReport>
+
 /** The hard limit on stored locks, as a multiple of `most`. */
 const RESERVE = 2
 /** The limit on further queries for the parts of semaphores. */
@@ -31,6 +39,9 @@ const LOOKUPS_MAX = 200
  */
 export class Surveyor {
   readonly #most: number
+  readonly #first: number
+  /** True when crowded resources had more locks than could be read. */
+  #isAbridged = false
   readonly #semaphores = new Semaphores()
   readonly #locks: LockReport[] = []
   readonly #summaries = new Map<string, Summary>()
@@ -41,18 +52,63 @@ export class Surveyor {
 
   /**
    * Beyond `most` locks, a call with the same party, resource and mode as an earlier one is counted but not
-   * stored.
+   * stored. The masters sum up all but the `first` of each queue.
    */
-  constructor(most: number) {
+  constructor(most: number, first: number = FIRST) {
     this.#most = most
+    this.#first = first
   }
 
   /** Reads the contended resources, and then the rest of their semaphores. */
-  async read(list: (filter: LockQueryFilter) => AsyncIterable<LockReport>): Promise<void> {
-    for await (const lock of list({ contended: true })) if (!this.add(lock)) return
-    for (const [filter, keys] of [...this.#semaphores.missing()].slice(0, LOOKUPS_MAX)) {
-      for await (const lock of list(filter)) if (keys.has(keyOf(lock.resource))) this.add(lock)
+  async read(list: List, sessions: readonly SessionReport[]): Promise<void> {
+    const first = this.#first
+    const crowded = new Map<string, LockReport[]>()
+    for await (const locks of byResource(list({ contended: true, first }))) {
+      const [lock] = locks
+      if (lock && locks.some(({ alike }) => alike)) crowded.set(keyOf(lock.resource), locks)
+      else if (!locks.every((one) => this.add(one))) break
     }
+    await this.#readCrowded(list, crowded, sessions)
+    for (const [filter, keys] of [...this.#semaphores.missing()].slice(0, LOOKUPS_MAX)) {
+      for await (const lock of list({ ...filter, first }))
+        if (keys.has(keyOf(lock.resource))) this.add(lock)
+    }
+  }
+
+  /**
+   * A call that was summed up can only be in a cycle if a holder of its resource waits. So only such resources are
+   * read further, which may reveal the next waiting holder.
+   */
+  async #readCrowded(
+    list: List,
+    crowded: Map<string, LockReport[]>,
+    sessions: readonly SessionReport[],
+  ): Promise<void> {
+    const depths = new Map<string, number>()
+    let left = this.#most
+    for (let hasRead = crowded.size > 0; hasRead; ) {
+      hasRead = false
+      const calls = [this.#locks, ...crowded.values()].flat().filter(({ wanted }) => wanted)
+      const parties = new Parties(calls, sessions)
+      for (const [key, locks] of crowded) {
+        const first = Math.min(left, depthFor(locks, parties))
+        if (
+          !locks[0] ||
+          first <= (depths.get(key) ?? this.#first) ||
+          !locks.some(({ alike }) => alike)
+        )
+          continue
+        const { space, path = [], name } = locks[0].resource
+        const resource = addressOf([space, ...path, name])
+        const more = await arrayOf(list({ resource, contended: true, first }))
+        crowded.set(key, more)
+        depths.set(key, first)
+        left -= more.length
+        hasRead = true
+      }
+    }
+    this.#isAbridged = left <= 0
+    for (const locks of crowded.values()) locks.every((lock) => this.add(lock))
   }
 
   /** Returns false when full. */
@@ -84,7 +140,14 @@ export class Surveyor {
     const circles = all.length === 0 ? all : new WaitGraph(lasting(waits), sessions).circles()
     const hasYoungCircle = all.length > circles.length
     const contended = this.#rank(waits, circles)
-    return { waits, circles, hasYoungCircle, contended, semaphores, isCut: this.#isFull() }
+    return {
+      waits,
+      circles,
+      hasYoungCircle,
+      contended,
+      semaphores,
+      isCut: this.#isFull() || this.#isAbridged,
+    }
   }
 
   #isFull(): boolean {
@@ -108,6 +171,37 @@ export class Surveyor {
       isInCircle ? 0 : (this.#readAt.get(key) ?? 0) - (longest?.forMs ?? 0)
     return [...ranked].sort((a, b) => urgency(b) - urgency(a) || since(a) - since(b))
   }
+}
+
+async function arrayOf(locks: AsyncIterable<LockReport>): Promise<LockReport[]> {
+  const all: LockReport[] = []
+  for await (const lock of locks) all.push(lock)
+  return all
+}
+
+/** A master lists the locks of a resource consecutively. */
+async function* byResource(locks: AsyncIterable<LockReport>): AsyncIterable<LockReport[]> {
+  let [key, run]: [string, LockReport[]] = ['', []]
+  for await (const lock of locks) {
+    const own = keyOf(lock.resource)
+    if (own !== key) {
+      yield run
+      ;[key, run] = [own, []]
+    }
+    run.push(lock)
+  }
+  yield run
+}
+
+/** How far the queues of a resource must be read to find the cycles through it. */
+function depthFor(locks: readonly LockReport[], parties: Parties): number {
+  const holders = locks.filter(({ granted }) => granted)
+  const hasParty = ({ taskHolds, owner }: LockReport): boolean => (taskHolds ?? owner) !== undefined
+  const waits = (holder: LockReport): boolean =>
+    parties.of(holder).length > 0 ||
+    (Boolean(holder.alike) && parties.callsBeside(holder).some(hasParty))
+  if (holders.some(waits)) return Number.POSITIVE_INFINITY
+  return holders.some((holder) => parties.callsBeside(holder).length > 0) ? FIRST_IN_DOUBT : 0
 }
 
 /** The stalled waits. A queue whose lock has just changed hands is making progress, however long it is. */

@@ -1,6 +1,6 @@
 /** Finds the blockers of each waiting call. A master could name them, but would read the whole queue for each call. */
 import type { LockReport, SessionReport } from '@holdfast/client'
-import { isCompatible, overlaps } from '@holdfast/lock-engine/internal'
+import { IntervalTree, isCompatible, type LockMode, overlaps } from '@holdfast/lock-engine/internal'
 import { stuckAmong } from './graphs.ts'
 import { keyOfSession } from './keys.ts'
 import { Parties, type Party } from './parties.ts'
@@ -27,6 +27,11 @@ export interface Step {
 /** How many holders a wait names. */
 export const HOLDERS_MAX = 8
 
+/** A call that has moved in a long queue during the list has no position. */
+const LAST = Number.MAX_SAFE_INTEGER
+/** With more holders, an index finds those that conflict. */
+const SCAN_MAX = 32
+
 /** The waits among these locks. The longest comes first. */
 export function findWaits(
   locks: readonly LockReport[],
@@ -41,6 +46,7 @@ export function findWaits(
     (all[0] && partOf(all[0]) ? waitsForSlots : waitsOn)(
       all.filter(isWaiting).sort(byQueuePosition),
       all.filter(({ granted }) => granted).sort((a, b) => rank(b) - rank(a) || b.forMs - a.forMs),
+      rank,
     ),
   )
   return waits.sort((a, b) => b.call.forMs - a.call.forMs)
@@ -65,17 +71,46 @@ function waitsForSlots(
   return queue.map((call) => ({ call, holders }))
 }
 
-function waitsOn(queue: readonly LockReport[], granted: readonly LockReport[]): readonly Wait[] {
+function waitsOn(
+  queue: readonly LockReport[],
+  granted: readonly LockReport[],
+  rank: Rank,
+): readonly Wait[] {
+  const candidatesFor = granted.length > SCAN_MAX ? indexOf(granted, rank) : () => granted
   let behind: LockReport | undefined
   return queue.map((call) => {
     const holders: LockReport[] = []
-    for (const holder of granted) {
+    for (const holder of candidatesFor(call)) {
       if (conflicts(holder, call) && holders.push(holder) === HOLDERS_MAX) break
     }
     if (holders.length === 0 && behind !== undefined) return { call, holders, behind }
     if (holders.length > 0) behind = call
     return { call, holders }
   })
+}
+
+type Rank = (holder: LockReport) => number
+
+/** Finds the first conflicting holders of each rank and mode, and returns them in the order of `granted`. */
+function indexOf(
+  granted: readonly LockReport[],
+  rank: Rank,
+): (call: LockReport) => readonly LockReport[] {
+  const trees = new Map<string, { readonly mode: LockMode; readonly tree: IntervalTree<number> }>()
+  for (const [at, holder] of granted.entries()) {
+    const [key, mode] = [`${rank(holder)} ${holder.granted}`, holder.granted ?? 'NL']
+    if (!trees.has(key)) trees.set(key, { mode, tree: new IntervalTree() })
+    trees.get(key)?.tree.add(holder.range, at, holder.owner ?? holder)
+  }
+  return (call) => {
+    const found: number[] = []
+    for (const { mode, tree } of trees.values()) {
+      const full = found.length + HOLDERS_MAX
+      if (!isCompatible(mode, call.wanted ?? 'NL'))
+        tree.some(call.wantedRange, (at) => found.push(at) === full, call.owner ?? call)
+    }
+    return found.sort((a, b) => a - b).map((at) => granted[at] as LockReport)
+  }
 }
 
 function conflicts(holder: LockReport, call: LockReport): boolean {
@@ -85,9 +120,9 @@ function conflicts(holder: LockReport, call: LockReport): boolean {
 }
 
 /** Conversions come before requests. */
-function byQueuePosition(a: LockReport, b: LockReport): number {
+export function byQueuePosition(a: LockReport, b: LockReport): number {
   const order = Number(a.queue === 'waiting') - Number(b.queue === 'waiting')
-  return order || (a.position ?? 0) - (b.position ?? 0)
+  return order || (a.position ?? LAST) - (b.position ?? LAST)
 }
 
 function isWaiting({ queue }: LockReport): boolean {

@@ -88,6 +88,7 @@ const lock = fields<LockReport>({
   program,
   // These tell of other locks.
   position: when(isReadable, show),
+  alike: show,
   value: when(isReadable, fields({ bytes: show, valid: show, sequence: show })),
   counts: when(
     isReadable,
@@ -124,7 +125,11 @@ const status = fields<NodeStatus>({
       state: show,
       release: show,
       silentMs: show,
-      counts: fields({ grants: show, waitedMs: show }),
+      counts: fields({
+        grants: show,
+        waitedMs: show,
+        orphans: when((_, { user }) => user.readsAll, show),
+      }),
     }),
   ),
   witnesses: each(fields({ node: show, address: show, votes: show })),

@@ -80,7 +80,7 @@ async function* pagesWithBranches(
 }
 
 const OF_QUERY = optionNames('scope pageSize onPartial', {
-  filter: optionNames('resource below session lock node contended search details', {
+  filter: optionNames('resource below session lock node contended search details first', {
     inTheWayOf: optionNames('mode owner anyOrder', { range: optionNames('start end') }),
   }),
 })

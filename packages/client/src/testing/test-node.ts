@@ -145,7 +145,7 @@ export class TestNode {
 
   #reports(): readonly SessionReport[] {
     return [...this.#connections.keys()].map((session) => {
-      const { held, waiting } = this.#engine.countsOf(session)
+      const { held, waiting } = this.#engine.usageOf(session)
       const program = this.#programs.get(session) ?? { name: NODE }
       return { node: NODE, session: `${session}`, program, forMs: 0, silentMs: 0, held, waiting }
     })

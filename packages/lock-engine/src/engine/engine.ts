@@ -393,6 +393,17 @@ class Engine implements LockEngine {
     return countsOf(this.#tables.holders.registry.sessions.get(session))
   }
 
+  usageOf(session: number): SessionCounts {
+    const entry = this.#tables.holders.registry.sessions.get(session)
+    const { held, waiting } = countsOf(entry)
+    return { held: held - (entry?.tally?.auxiliary ?? 0), waiting }
+  }
+
+  countOrphans(): number {
+    const { holders, masters } = this.#tables
+    return holders.registry.orphans.size + masters.placeholders.mastered().length
+  }
+
   placeOf(session: number, lock: number): LockSummary | undefined {
     return summaryOf(this.#tables.holders.registry.sessions.get(session), lock)
   }
@@ -414,7 +425,7 @@ class Engine implements LockEngine {
   }
 
   longWaits(after: Instant, until: Instant): Generator<void, readonly LongWait[]> {
-    return findLongWaits(this.#tables.masters.trees.resources, after, until)
+    return findLongWaits(this.#tables.masters.trees, after, until)
   }
 
   taskHoldsOf(session: number, lock: number): readonly number[] | undefined {

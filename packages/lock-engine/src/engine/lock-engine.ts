@@ -288,6 +288,10 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   knows(session: number): boolean
   /** How many locks a session has been granted, and how many new ones it waits for. */
   countsOf(session: number): SessionCounts
+  /** The same for operators: without the locks that only serve a recipe, such as a semaphore's permits. */
+  usageOf(session: number): SessionCounts
+  /** How many locks without a session this node keeps: orphans, hand-over tickets and `runOnce` markers. */
+  countOrphans(): number
   /** The lockspace and the granted mode of a session's lock. `undefined` when the session has no such lock. */
   placeOf(session: number, lock: number): LockSummary | undefined
   /**

@@ -10,7 +10,7 @@ import type { Held, MasterMessage } from '../protocol/lock-messages.ts'
 import type { Reclaimed } from '../protocol/route-messages.ts'
 import type { Services } from '../services/services.ts'
 import { type Details, endCancel, endCancelAsNoOp, endPending, endUnlock } from './completions.ts'
-import { type HeldLock, noteAdopted, noValue, type Pending, seenValue } from './lock.ts'
+import { type HeldLock, noteAdopted, noValue, type Pending, seenValue, setGranted } from './lock.ts'
 
 /** All messages of a master but `adopted`, which answers no attempt. */
 export type Answer = Exclude<MasterMessage, { readonly kind: 'adopted' }>
@@ -53,7 +53,7 @@ export function onGranted(engine: Services, lock: HeldLock, granted: Granted): v
   if (pending === undefined) return
   if (granted.demoted === true) demoteToNull(lock)
   const before = lock.granted
-  lock.granted = granted.mode
+  setGranted(lock, granted.mode)
   if (pending.kind === 'convert') lock.grantedCall = pending.call ?? lock.grantedCall
   lock.grantedAt = Math.floor(engine.now)
   lock.range = granted.range
@@ -85,7 +85,7 @@ function noteValue(
 /** Records what a previous master granted in a reply that was lost. */
 function takeHeld(lock: HeldLock, held: Held | undefined): void {
   if (held === undefined) return
-  lock.granted = held.mode
+  setGranted(lock, held.mode)
   lock.range = held.range
   lock.token = held.token
   noteValue(lock, held)
@@ -112,7 +112,7 @@ export function takeReclaimed(lock: HeldLock, master: NodeId, answer: Reclaimed)
 /** The pending conversion has demoted the lock to NL. */
 function demoteToNull(lock: HeldLock): void {
   lock.demoted = true
-  lock.granted = 'NL'
+  setGranted(lock, 'NL')
   lock.token = undefined
 }
 

@@ -6,8 +6,7 @@ import { flag, has } from '../model/flags.ts'
 import type { EngineEvent, Outcome, RefusalCode, ValueBlock } from '../model/messages.ts'
 import { copyRange } from '../model/range.ts'
 import type { Services } from '../services/services.ts'
-import type { Group, HeldLock } from './lock.ts'
-import { noValue, type Pending } from './lock.ts'
+import { type Group, type HeldLock, noValue, type Pending, setGranted } from './lock.ts'
 
 export interface Details {
   readonly reason?: string
@@ -126,7 +125,7 @@ export function endUnlock(engine: Services, lock: HeldLock): void {
   const { unlock } = lock
   if (unlock === undefined) return
   lock.unlock = undefined
-  lock.granted = undefined
+  setGranted(lock, undefined)
   lock.range = undefined
   lock.token = undefined
   const { call, joined, groups } = unlock

@@ -4,7 +4,7 @@ import { canWrite } from '../model/lock-mode.ts'
 import { valueMove } from '../model/value-block.ts'
 import type { Services } from '../services/services.ts'
 import { endPending } from './completions.ts'
-import { type HeldLock, type Pending, seenValue } from './lock.ts'
+import { type HeldLock, type Pending, seenValue, setGranted } from './lock.ts'
 
 /**
  * Ends a down-conversion at the holder, at once. The master gets one message and does not answer, because a
@@ -14,7 +14,7 @@ export function finishDown(engine: Services, lock: HeldLock, pending: Pending): 
   const { mode, range, flags, priority = priorityDefault } = pending
   const useValue = has(flags, flag.useValue)
   if (valueMove(lock.granted, mode) === 'write') writeValue(lock, pending)
-  lock.granted = mode
+  setGranted(lock, mode)
   lock.grantedAt = Math.floor(engine.now)
   lock.grantedCall = pending.call ?? lock.grantedCall
   lock.range = range

@@ -5,6 +5,7 @@ import type { LockId } from '../model/lock-id.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { LockParams } from '../model/lock-params.ts'
 import type { LockRange, Outcome, ValueBlock } from '../model/messages.ts'
+import { servesRecipe } from '../model/recipe-labels.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import { copyBytes, emptyValue } from '../model/value-block.ts'
 import type { Mastery } from '../model/view.ts'
@@ -119,6 +120,7 @@ interface Identity {
 
 /** While the lock is granted. */
 interface Grant {
+  /** Once the lock is in a session, only `setGranted` changes this. */
   granted: LockMode | undefined
   /** When the lock got its mode, in whole ms on the clock of this node. A new master learns the age from it. */
   grantedAt: Instant
@@ -171,8 +173,28 @@ interface Sent {
 export interface HeldLock extends Identity, Grant, Calls, Sent {
   /** Absent for an ordinary lock. */
   survival: Survival | undefined
+  /** That of its session, while it is in one. */
+  tally: Tally | undefined
   /** The backings of the orphan that this lock has adopted: see `../master/backings.ts`. */
   inherits?: readonly string[]
+}
+
+/** Counts the full locks of a session as they change, so that no query has to read them all. */
+export interface Tally {
+  waiting: number
+  auxiliary: number
+}
+
+export function addToTally({ tally, granted, label }: HeldLock, change: 1 | -1): void {
+  if (tally === undefined) return
+  if (granted === undefined) tally.waiting += change
+  else if (servesRecipe(label, granted)) tally.auxiliary += change
+}
+
+export function setGranted(lock: HeldLock, mode: LockMode | undefined): void {
+  addToTally(lock, -1)
+  lock.granted = mode
+  addToTally(lock, 1)
 }
 
 /** A tree of resources on which this node has locks. */

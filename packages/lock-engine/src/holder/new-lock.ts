@@ -54,6 +54,7 @@ export function newLock(fields: NewLock): HeldLock {
     cancel: undefined,
     unlock: undefined,
     survival: undefined,
+    tally: undefined,
     partner: undefined,
     value: noValue,
   }

@@ -8,7 +8,7 @@ import type { Route } from '../model/route.ts'
 import { SmallSet } from '../services/small-set.ts'
 import { HandOvers } from './hand-overs.ts'
 import { KnownMasters } from './known-masters.ts'
-import type { HeldLock, KnownTree } from './lock.ts'
+import { addToTally, type HeldLock, type KnownTree, type Tally } from './lock.ts'
 import { type Quota, Quotas } from './quotas.ts'
 
 export interface SessionLocks {
@@ -26,6 +26,7 @@ export interface SessionLocks {
    */
   phase?: 'replaying' | 'replaced' | undefined
   quota?: Quota
+  tally?: Tally
   /** True once the session has asked for a persistent lock. Only then must its end look for orphans. */
   mayPersist?: boolean
   /** The name under which the deadlock search groups this session with others of the same program. */
@@ -77,6 +78,9 @@ export class LockRegistry {
 
   add(entry: SessionLocks, lock: HeldLock): void {
     entry.locks.set(lock.sessionLock, lock)
+    entry.tally ??= { waiting: 0, auxiliary: 0 }
+    lock.tally = entry.tally
+    addToTally(lock, 1)
     if (has(lock.traits, flag.persistent)) entry.mayPersist = true
     this.#add(lock)
   }
@@ -92,6 +96,7 @@ export class LockRegistry {
   /** Detaches a lock from its open session and its parent. The lock itself stays. */
   takeFromSession(lock: HeldLock): void {
     this.sessions.get(lock.session)?.locks.delete(lock.sessionLock)
+    leaveTally(lock)
     this.countLeftBehind(lock.session, 1)
     lock.parent?.below?.delete(lock)
     lock.parent = undefined
@@ -111,7 +116,7 @@ export class LockRegistry {
     const { tree } = lock
     const wasThere = this.locks.delete(lock.number)
     this.orphans.delete(lock)
-
+    leaveTally(lock)
     this.#unindex(lock)
     lock.parent?.below?.delete(lock)
     for (const below of lock.below ?? []) below.parent = undefined
@@ -225,4 +230,9 @@ export class LockRegistry {
     locks?.delete(lock)
     if (locks?.size === 0) this.#byOwner.delete(lock.owner)
   }
+}
+
+function leaveTally(lock: HeldLock): void {
+  addToTally(lock, -1)
+  lock.tally = undefined
 }

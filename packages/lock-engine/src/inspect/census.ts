@@ -1,12 +1,13 @@
 /** Counts a node's locks for its metrics. Runs as a background job, so that lock calls pay nothing for it. */
 import type { Instant } from '@holdfast/primitives'
 import type { LoneLocks } from '../lone/lone-locks.ts'
+import { LockWalk } from '../master/lock-walk.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import { modeOf } from '../model/lone-lock.ts'
 import { isStandby } from '../model/recipe-labels.ts'
 import { spaceOf } from '../model/resource-key.ts'
-import type { Job } from '../services/long-work.ts'
+import { forEachInSteps, type Job } from '../services/long-work.ts'
 import type { LockTables } from '../takeover/lock-tables.ts'
 
 /** The locks on the resources that one node masters. Locks that come or go during the count may be missing. */
@@ -42,9 +43,12 @@ export function* takeCensus(tables: LockTables & { readonly lone: LoneLocks }): 
     remote: lone.holderHalves.size,
     spaces: new Map(),
   }
+  const walk = new LockWalk()
   for (const resource of masters.trees.resources) {
     census.mastered += 1
-    for (const copy of resource.copies()) count(census, copy)
+    yield* forEachInSteps(walk.over(resource, masters.trees.newestSerial), (copy) => {
+      if (copy?.placed) count(census, copy)
+    })
     yield
   }
   for (const name of lone.reader.names) {

@@ -25,6 +25,10 @@ export function checkTables(masters: MasterTable, holders: HolderTable): void {
   for (const lock of holders.locks) {
     invariant(lock.tree.locks.has(lock), 'every lock is found by its resource')
   }
+  for (const { locks, tally } of holders.registry.sessions.values()) {
+    const waiting = [...locks.values()].filter(({ granted }) => granted === undefined)
+    invariant(waiting.length === (tally?.waiting ?? 0), 'a session counts its waiting requests')
+  }
 }
 
 function checkBelow(masters: MasterTable): void {

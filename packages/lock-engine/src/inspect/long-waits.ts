@@ -1,11 +1,13 @@
 /** Finds the calls that have waited for long, for the log of a node. */
 import type { Instant } from '@holdfast/primitives'
-import type { MasterCopy, Resource } from '../master/resource.ts'
+import { LockWalk } from '../master/lock-walk.ts'
+import type { MasterCopy } from '../master/resource.ts'
+import type { Trees } from '../master/trees.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { ResourceName } from '../model/messages.ts'
 import { isStandby } from '../model/recipe-labels.ts'
 import { nameOf } from '../model/resource-key.ts'
-import type { Job } from '../services/long-work.ts'
+import { forEachInSteps, type Job } from '../services/long-work.ts'
 
 /** Some calls that wait for one resource. */
 export interface LongWait {
@@ -22,22 +24,25 @@ function isRoutine(call: MasterCopy): boolean {
   return isStandby(call) || call.label?.startsWith('semaphore of ') === true
 }
 
-/** The calls queued in the interval (`after`, `until`]. Reads one resource per step. */
+/** The calls queued in the interval (`after`, `until`]. */
 export function* findLongWaits(
-  resources: Iterable<Resource>,
+  trees: Trees,
   after: Instant,
   until: Instant,
 ): Job<readonly LongWait[]> {
   const found: LongWait[] = []
-  for (const { key, converting, waiting } of resources) {
-    if (converting.size + waiting.size > 0) {
-      const calls = [...converting, ...waiting].filter(
-        (call) => call.since > after && call.since <= until && !isRoutine(call),
-      )
-      for (const { wanted, since } of calls.slice(0, 1))
-        found.push({ resource: nameOf(key), mode: wanted.mode, since, calls: calls.length })
-    }
+  const walk = new LockWalk()
+  for (const resource of trees.resources) {
     yield
+    if (resource.converting.size + resource.waiting.size === 0) continue
+    let first: Pick<LongWait, 'mode' | 'since'> | undefined
+    let calls = 0
+    yield* forEachInSteps(walk.over(resource, trees.newestSerial), (call) => {
+      if (!call?.wanted || call.since <= after || call.since > until || isRoutine(call)) return
+      first ??= { mode: call.wanted.mode, since: call.since }
+      calls += 1
+    })
+    if (first !== undefined) found.push({ resource: nameOf(resource.key), ...first, calls })
   }
   return found
 }

@@ -64,12 +64,11 @@ export interface SessionCounts {
 }
 
 export function countsOf(session: SessionLocks | undefined): SessionCounts {
-  let [held, waiting] = [session?.lone.size ?? 0, 0]
-  for (const { granted } of session?.locks.values() ?? []) {
-    if (granted === undefined) waiting += 1
-    else held += 1
+  const waiting = session?.tally?.waiting ?? 0
+  return {
+    held: session === undefined ? 0 : session.lone.size + session.locks.size - waiting,
+    waiting,
   }
-  return { held, waiting }
 }
 
 export function resourceOf(

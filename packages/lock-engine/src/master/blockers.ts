@@ -3,21 +3,24 @@ import { flag, has } from '../model/flags.ts'
 import { isCompatible } from '../model/lock-mode.ts'
 import type { HypotheticalRequest } from '../model/messages.ts'
 import { overlaps } from '../model/range.ts'
+import { chain, iterateBounded } from '../services/bounded-iteration.ts'
 import { haveSameOwner } from './claims.ts'
 import { isBlocking } from './grant-rules.ts'
 import type { MasterCopy, Resource } from './resource.ts'
 
-/** The locks whose granted mode conflicts with the call. */
-export function blockingHolders(copy: MasterCopy): ReadonlySet<MasterCopy> {
+/** How many holders, and how many calls, a description of one lock looks at. Ranges have an index. */
+export const lookMax = 2_000
+
+/** The locks whose granted mode conflicts with the call, up to `most`. */
+export function blockingHolders(copy: MasterCopy, most: number): ReadonlySet<MasterCopy> {
   const { resource, wanted } = copy
   const found = new Set<MasterCopy>()
   if (wanted === undefined) return found
-  const visit = (holder: MasterCopy): boolean => {
-    if (isBlocking(holder, copy)) found.add(holder)
-    return false
-  }
-  for (const holder of resource.wholeHolders()) visit(holder)
-  resource.held.somePart(wanted.mode, wanted.range, visit, copy.owner)
+  const isLast = (holder: MasterCopy): boolean =>
+    isBlocking(holder, copy) && found.add(holder).size === most
+  for (const holder of iterateBounded(resource.wholeHolders(), lookMax))
+    if (isLast(holder)) return found
+  resource.held.somePart(wanted.mode, wanted.range, isLast, copy.owner)
   return found
 }
 
@@ -58,16 +61,24 @@ export function* queuedBefore(copy: MasterCopy): Iterable<MasterCopy> {
   }
 }
 
-/** The queued calls that a lock blocks, by its granted mode or by being ahead in the queue. */
-export function* callsHeldUpBy(copy: MasterCopy): Iterable<MasterCopy> {
-  const { converting, waiting } = copy.resource
+/** The queued calls that a lock blocks, by its granted mode or by being ahead in the queue. Up to `most`. */
+export function callsHeldUpBy(copy: MasterCopy, most: number): ReadonlySet<MasterCopy> {
+  const { resource, granted, range, owner } = copy
+  const found = new Set<MasterCopy>()
+  const calls = granted ? chain<MasterCopy>(resource.converting, resource.waiting) : from(copy)
   let comesBefore = false
-  for (const queue of [converting, waiting]) {
-    for (const other of queue) {
-      if (other === copy) comesBefore = true
-      else if (isBlocking(copy, other) || (comesBefore && keepsOrder(other))) yield other
-    }
+  for (const other of iterateBounded(calls, lookMax)) {
+    if (other === copy) comesBefore = true
+    else if (isBlocking(copy, other) || (comesBefore && keepsOrder(other))) found.add(other)
+    if (found.size === most) return found
   }
+  const isLast = (other: MasterCopy): boolean => other !== copy && found.add(other).size === most
+  if (granted !== undefined) resource.wants.somePart(granted, range, isLast, owner)
+  return found
+}
+
+function* from(first: MasterCopy): Iterable<MasterCopy> {
+  for (let copy: MasterCopy | undefined = first; copy !== undefined; copy = copy.behind) yield copy
 }
 
 export function keepsOrder({ wanted }: MasterCopy): boolean {

@@ -122,6 +122,8 @@ export class Resource {
    * comes. Never empty.
    */
   unlocking: Set<MasterCopy> | undefined
+  /** The scans that are partway through the queues: see `lock-walk.ts`. */
+  walks: readonly { onRemove(copy: MasterCopy): void }[] | undefined
 
   constructor(key: ResourceKey, tree: Tree) {
     this.key = key
@@ -178,6 +180,7 @@ export class Resource {
   /** Takes a copy out of its queue. Does nothing for a copy in no queue. */
   remove(copy: MasterCopy): void {
     if (!copy.placed) return
+    if (this.walks !== undefined) for (const walk of this.walks) walk.onRemove(copy)
     this.#queueOf(copy).remove(copy)
     copy.placed = false
     copy.version = this.tree.nextVersion()

@@ -275,6 +275,11 @@ export interface LockFilter {
    * With `resource`, and without `below`: only locks that such a request would wait for, at most 16. Holders come first.
    */
   readonly inTheWayOf?: HypotheticalRequest
+  /**
+   * Shortens crowded resources: lists at least so many holders, and so many calls of each queue. The others may be
+   * summed up in locks with `alike`. Default: all.
+   */
+  readonly first?: number
 }
 
 /** The parameters that determine which locks a request would wait for. */

@@ -207,6 +207,11 @@ export interface LockReport extends Partial<LockDetails> {
   readonly directory?: NodeName
   /** The lock's position in its queue, from 0; absent when granted. */
   readonly position?: number
+  /**
+   * Only in a list with `first`: how many further locks of this session, in the same queue and modes, were left out.
+   * This lock is the oldest of them, and has no details.
+   */
+  readonly alike?: number
   readonly range?: LockRange
   readonly wantedRange?: LockRange
   /** The owner that the request named. */
@@ -234,11 +239,11 @@ export interface LockDetails {
   readonly counts: LockCounts
   /** The locks that block this one, up to 64: first conflicting holders, then calls ahead in the queue. */
   readonly blockedBy: readonly LockName[]
-  /** True if `blockedBy` was truncated: at 64 locks, or earlier if their names are very long. */
+  /** True if `blockedBy` may be incomplete: at 64 locks, with very long names, or among over 2,000 holders. */
   readonly moreBlockedBy?: boolean
   /** The queued calls that this lock blocks, up to 64. */
   readonly blocks: readonly LockName[]
-  /** True if `blocks` was truncated: at 64 locks, or earlier if their names are very long. */
+  /** True if `blocks` may be incomplete: at 64 locks, with very long names, or among over 2,000 calls. */
   readonly moreBlocks?: boolean
 }
 

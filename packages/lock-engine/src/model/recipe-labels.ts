@@ -1,3 +1,6 @@
+import type { LockMode } from './lock-mode.ts'
+import { permitLabel } from './permits.ts'
+
 /** The labels by which operators' tools recognize the locks of the client's recipes. No grant depends on them. */
 export const recipeLabels = {
   election: 'leader election',
@@ -9,4 +12,11 @@ export const recipeLabels = {
 /** True if such a call waits to take over when the holder fails, so that a long wait is normal. */
 export function isStandby({ label }: { readonly label?: string | undefined }): boolean {
   return label === recipeLabels.election || label === recipeLabels.runOnce
+}
+
+/** True for a granted lock that only serves its recipe: a permit, an election's follower, or a lock in NL. */
+export function servesRecipe(label: string | undefined, granted: LockMode): boolean {
+  if (label === undefined || label === permitLabel) return label !== undefined
+  if (label === recipeLabels.election && granted === 'CR') return true
+  return granted === 'NL' && Object.values<string>(recipeLabels).includes(label)
 }

@@ -44,6 +44,8 @@ export interface QueryFilter {
   readonly search?: string
   readonly details: boolean
   readonly inTheWayOf?: HypotheticalRequest
+  /** A master of 0.4.0 ignores it. */
+  readonly first?: number
 }
 
 export type Queue = 'granted' | 'converting' | 'waiting'
@@ -72,6 +74,7 @@ export interface LockInfo extends LockFacts {
   readonly lock: number
   readonly forMs: Millis
   readonly position?: number
+  readonly alike?: number
   readonly details?: LockInfoDetails
   readonly handedOver?: boolean
   readonly ofSession?: boolean
@@ -147,6 +150,7 @@ const isFilter = hasShape<QueryFilter>(
     contended: isFlag,
     search: isText(nameBytesMax),
     inTheWayOf: isHypotheticalRequest,
+    first: number,
   },
 )
 
@@ -194,6 +198,7 @@ const isLockInfo = hasShape<LockInfo>(
     orphan: isFlag,
     parent: number,
     position: number,
+    alike: number,
     details: isDetails,
     handedOver: isFlag,
     ofSession: isFlag,

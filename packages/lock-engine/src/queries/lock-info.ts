@@ -2,7 +2,7 @@
 
 import type { Instant } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
-import { blockingHolders, callsHeldUpBy, queuedBefore } from '../master/blockers.ts'
+import { blockingHolders, callsHeldUpBy, lookMax, queuedBefore } from '../master/blockers.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import { isOrphan } from '../master/survival.ts'
@@ -17,6 +17,7 @@ import {
   type QueryFilter,
 } from '../protocol/query-messages.ts'
 import { wholeMs } from '../services/lock-times.ts'
+import { isSample } from './abridge.ts'
 
 export function factsOf(copy: MasterCopy): LockFacts {
   const { queue, granted, wanted, token, range, owner, label, priority, traits, parent } = copy
@@ -58,7 +59,8 @@ export function describeLock(
     ...factsOf(copy),
     forMs: wholeMs(now, since),
     ...(position === undefined ? {} : { position }),
-    ...(masters === undefined ? {} : { details: detailsOf(copy, masters, now) }),
+    ...(isSample(copy) && { alike: copy.alike }),
+    ...(masters === undefined || isSample(copy) ? {} : { details: detailsOf(copy, masters, now) }),
   }
 }
 
@@ -76,6 +78,8 @@ export function marked(info: LockInfo, copy: MasterCopy, { contended }: QueryFil
 function detailsOf(copy: MasterCopy, masters: MasterTable, now: Instant): LockInfoDetails {
   const { resource } = copy
   const { bytes, sequence, valid } = resource.value
+  const wholeHolders = resource.granted.size + resource.converting.size
+  const calls = resource.converting.size + resource.waiting.size
   const before = firstNames(blockersOf(copy), now)
   const behind = firstNames(blockedBy(copy), now)
   return {
@@ -86,9 +90,9 @@ function detailsOf(copy: MasterCopy, masters: MasterTable, now: Instant): LockIn
     resourcesBelow: masters.trees.countBelow(resource.key),
     locksBelow: masters.copies.countBelow(copy),
     blockedBy: before.names,
-    moreBlockedBy: before.more,
+    moreBlockedBy: before.more || (copy.wanted !== undefined && wholeHolders > lookMax),
     blocks: behind.names,
-    moreBlocks: behind.more,
+    moreBlocks: behind.more || (copy.granted !== undefined && calls > lookMax),
   }
 }
 
@@ -98,7 +102,7 @@ interface Named {
 }
 
 function* blockersOf(copy: MasterCopy): Iterable<Named> {
-  const holders = blockingHolders(copy)
+  const holders = blockingHolders(copy, namesMax + 1)
   for (const holder of holders) yield { copy: holder, mode: holder.granted }
   for (const other of queuedBefore(copy)) {
     if (!holders.has(other)) yield { copy: other, mode: other.wanted?.mode }
@@ -106,7 +110,8 @@ function* blockersOf(copy: MasterCopy): Iterable<Named> {
 }
 
 function* blockedBy(copy: MasterCopy): Iterable<Named> {
-  for (const other of callsHeldUpBy(copy)) yield { copy: other, mode: other.wanted?.mode }
+  for (const other of callsHeldUpBy(copy, namesMax + 1))
+    yield { copy: other, mode: other.wanted?.mode }
 }
 
 function firstNames(

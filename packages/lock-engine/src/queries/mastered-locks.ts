@@ -1,9 +1,12 @@
 import type { LoneReader } from '../lone/lone-reader.ts'
 import { blockersOfRequest } from '../master/blockers.ts'
+import { fewLocks, LockWalk } from '../master/lock-walk.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
+import { internalSession } from '../model/lock-id.ts'
 import { hasInName, nameOf, type ResourceKey } from '../model/resource-key.ts'
 import type { QueryFilter } from '../protocol/query-messages.ts'
+import { abridge, isSample } from './abridge.ts'
 
 /** Iterates over all locks that this node masters, in full or in compact (lone) form. */
 export class MasteredLocks {
@@ -18,6 +21,7 @@ export class MasteredLocks {
 
   /** The lock as it is now. `undefined` when the lock has gone since it was found. */
   findAgain(copy: MasterCopy): MasterCopy | undefined {
+    if (isSample(copy)) return copy
     const { placed, resource } = copy
     return placed && this.masters.trees.isCurrent(resource) ? copy : this.#lone.findAgain(copy)
   }
@@ -26,8 +30,8 @@ export class MasteredLocks {
    * Finds locks, tolerating concurrent changes: one that exists throughout is yielded exactly once. Yields
    * `undefined` for a step without a result. Omits adopted orphans.
    */
-  *find(filter: QueryFilter): Generator<MasterCopy | undefined, void> {
-    for (const copy of this.findWithUnlisted(filter)) {
+  *find(filter: QueryFilter, walk: LockWalk): Generator<MasterCopy | undefined, void> {
+    for (const copy of this.findWithUnlisted(filter, walk)) {
       yield copy !== undefined && this.isListed(copy) ? copy : undefined
     }
   }
@@ -37,7 +41,10 @@ export class MasteredLocks {
     return !this.masters.adoptions.isAdopted(copy)
   }
 
-  *findWithUnlisted(filter: QueryFilter): Generator<MasterCopy | undefined, void> {
+  *findWithUnlisted(
+    filter: QueryFilter,
+    walk: LockWalk = new LockWalk(),
+  ): Generator<MasterCopy | undefined, void> {
     const { key, below, inTheWayOf } = filter
     const { trees } = this.masters
     if (key !== undefined && inTheWayOf !== undefined) {
@@ -46,22 +53,25 @@ export class MasteredLocks {
       return
     }
     if (key !== undefined) {
-      yield* [...(trees.get(key)?.copies() ?? [])]
+      const resource = trees.get(key)
+      if (resource !== undefined) yield* this.#copiesOn(resource, filter, walk)
       yield this.#lone.copyAt(key)
-      if (below === true) yield* this.#copiesBelow(key)
+      if (below === true) yield* this.#copiesBelow(key, filter, walk)
       return
     }
     const isSelective = filter.contended === true || filter.search !== undefined
-    yield* isSelective ? this.#findChosen(filter) : this.#findAll(filter)
+    yield* isSelective ? this.#findChosen(filter, walk) : this.#findAll(filter, walk)
   }
 
-  *#findAll(filter: QueryFilter): Generator<MasterCopy | undefined, void> {
-    const { holder } = filter
+  *#findAll(filter: QueryFilter, walk: LockWalk): Generator<MasterCopy | undefined, void> {
     // An unfolded lone lock gets a new copy. So leave out copies that are newer than this search.
     const newest = this.masters.trees.newestSerial
     const halves = this.#lone.findHalves(filter)
-    const copies = holder === undefined ? this.#copies() : this.masters.copiesHeldBy(holder)
-    for (const copy of copies) yield copy !== undefined && copy.serial <= newest ? copy : undefined
+    for (const resource of this.masters.trees.resources) {
+      yield undefined
+      for (const copy of this.#copiesOn(resource, filter, walk))
+        yield copy !== undefined && copy.serial <= newest ? copy : undefined
+    }
     yield* this.#lone.find(filter, newest)
     yield* halves
   }
@@ -78,7 +88,7 @@ export class MasteredLocks {
    * Reads lone locks first, because one may be unfolded meanwhile. Does not snapshot them, so an abandoned
    * scan costs little.
    */
-  *#findChosen(filter: QueryFilter): Generator<MasterCopy | undefined, void> {
+  *#findChosen(filter: QueryFilter, walk: LockWalk): Generator<MasterCopy | undefined, void> {
     const seen = new Set<string>()
     for (const copy of filter.contended === true ? [] : this.#lone.search(filter.search ?? '')) {
       if (copy !== undefined) seen.add(idOf(copy))
@@ -87,24 +97,50 @@ export class MasteredLocks {
     for (const resource of this.masters.trees.resources) {
       yield undefined
       if (!isChosen(resource, filter)) continue
-      for (const copy of [...resource.copies()]) yield seen.has(idOf(copy)) ? undefined : copy
+      for (const copy of this.#copiesOn(resource, filter, walk))
+        yield copy && seen.size > 0 && seen.has(idOf(copy)) && !isSample(copy) ? undefined : copy
     }
   }
 
-  *#copiesBelow(key: ResourceKey): Generator<MasterCopy | undefined, void> {
+  *#copiesBelow(
+    key: ResourceKey,
+    filter: QueryFilter,
+    walk: LockWalk,
+  ): Generator<MasterCopy | undefined, void> {
     for (const resource of [...(this.masters.trees.treeOf(key)?.resources ?? [])]) {
       yield undefined
       // The key of a resource begins with the keys of all above it.
-      if (resource.key !== key && resource.key.startsWith(key)) yield* [...resource.copies()]
+      if (resource.key !== key && resource.key.startsWith(key))
+        yield* this.#copiesOn(resource, filter, walk)
     }
   }
 
-  *#copies(): Generator<MasterCopy | undefined, void> {
-    for (const resource of this.masters.trees.resources) {
-      yield undefined
-      yield* [...resource.copies()]
-    }
+  #copiesOn(
+    resource: Resource,
+    filter: QueryFilter,
+    walk: LockWalk,
+  ): Iterable<MasterCopy | undefined> {
+    const { first = Number.POSITIVE_INFINITY } = filter
+    const copies = walk.over(resource, this.masters.trees.newestSerial)
+    if (resource.size <= Math.max(first, fewLocks)) return copies
+    return abridge(resource, this.#onlyAskedFor(copies, filter), { first, walk })
   }
+
+  *#onlyAskedFor(
+    copies: Iterable<MasterCopy | undefined>,
+    filter: QueryFilter,
+  ): Iterable<MasterCopy | undefined> {
+    for (const copy of copies)
+      yield copy?.placed && isAskedFor(copy, filter) && this.isListed(copy) ? copy : undefined
+  }
+}
+
+/** True when the lock matches `holder`, `session` and `lock`. */
+export function isAskedFor(copy: MasterCopy, { holder, session, lock }: QueryFilter): boolean {
+  if (copy.session === internalSession) return false
+  if (holder !== undefined && copy.holder !== holder) return false
+  if (session !== undefined && copy.session !== session) return false
+  return lock === undefined || copy.sessionLock === lock
 }
 
 /** True when the resource matches `contended` and `search`. */

@@ -68,8 +68,7 @@ function readFilter(filter: LockFilter, names: NodeNames): QueryFilter | string 
   if (key === undefined && below) return '`below` says what else to tell: give the `resource`'
   const sessionRef: SessionRef | string = session === undefined ? {} : readSession(session)
   if (typeof sessionRef === 'string') return sessionRef
-  const error =
-    holderError(filter, sessionRef, names) ?? requestError(filter) ?? searchError(filter)
+  const error = holderError(filter, sessionRef, names) ?? requestError(filter) ?? limitError(filter)
   if (error !== undefined) return error
   const holder = names.idOf(node ?? sessionRef.node ?? '')
   const asked = {
@@ -80,11 +79,12 @@ function readFilter(filter: LockFilter, names: NodeNames): QueryFilter | string 
     lock,
     details,
   }
-  const { contended, search, inTheWayOf } = filter
-  return defined<QueryFilter>({ ...asked, contended, search, inTheWayOf })
+  const { contended, search, inTheWayOf, first } = filter
+  return defined<QueryFilter>({ ...asked, contended, search, inTheWayOf, first })
 }
 
-function searchError({ search = '' }: LockFilter): string | undefined {
+function limitError({ search = '', first = 0 }: LockFilter): string | undefined {
+  if (!Number.isSafeInteger(first) || first < 0) return '`first` is a whole number from 0'
   return search.length > nameBytesMax ? `\`search\` has at most ${nameBytesMax} bytes` : undefined
 }
 

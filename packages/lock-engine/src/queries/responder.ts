@@ -1,16 +1,11 @@
 /** Answers queries of other members for the locks that this node masters. */
 import type { Instant, NodeId } from '@holdfast/primitives'
+import { lookMax } from '../master/blockers.ts'
 import type { MasterCopy } from '../master/resource.ts'
-import { internalSession } from '../model/lock-id.ts'
-import {
-  type LockInfo,
-  type QueryFilter,
-  type QueryMessage,
-  replyBytesMax,
-} from '../protocol/query-messages.ts'
+import { type LockInfo, type QueryMessage, replyBytesMax } from '../protocol/query-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 import { describeLock, marked, sizeOf } from './lock-info.ts'
-import { isChosen, type MasteredLocks } from './mastered-locks.ts'
+import { isAskedFor, isChosen, type MasteredLocks } from './mastered-locks.ts'
 import { QueuePositions } from './queue-positions.ts'
 import { Scan, Scans } from './scans.ts'
 
@@ -108,7 +103,8 @@ export class QueryResponder {
       this.#left -= 1
       const copy = found === undefined ? undefined : this.#locks.findAgain(found)
       if (copy === undefined || !isAskedFor(copy, scan.filter)) continue
-      const info = this.#describeOne(copy, scan.filter)
+      if (!isChosen(copy.resource, scan.filter)) continue
+      const info = this.#describeOne(copy, scan)
       bytes += sizeOf(info)
       if (locks.length > 0 && bytes > replyBytesMax) {
         scan.putBack(copy)
@@ -119,20 +115,12 @@ export class QueryResponder {
     return { locks, isOver: false }
   }
 
-  #describeOne(copy: MasterCopy, { details }: QueryFilter): LockInfo {
+  #describeOne(copy: MasterCopy, { filter, walk }: Scan): LockInfo {
     const { now } = this.#engine
-    const position = this.#positions.of(copy, now)
-    if (!details) return describeLock(copy, { now, position })
+    const position = this.#positions.of(copy, walk.position)
+    if (!filter.details) return describeLock(copy, { now, position })
     // The details of a lock cost up to one visit per lock on its resource.
-    this.#left -= copy.resource.size
+    this.#left -= Math.min(copy.resource.size, lookMax)
     return describeLock(copy, { now, position, masters: this.#locks.masters })
   }
-}
-
-function isAskedFor(copy: MasterCopy, filter: QueryFilter): boolean {
-  const { holder, session, lock } = filter
-  if (copy.session === internalSession || !isChosen(copy.resource, filter)) return false
-  if (holder !== undefined && copy.holder !== holder) return false
-  if (session !== undefined && copy.session !== session) return false
-  return lock === undefined || copy.sessionLock === lock
 }

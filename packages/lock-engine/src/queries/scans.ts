@@ -1,3 +1,4 @@
+import { LockWalk } from '../master/lock-walk.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import type { QueryFilter } from '../protocol/query-messages.ts'
 import type { MasteredLocks } from './mastered-locks.ts'
@@ -5,13 +6,14 @@ import type { MasteredLocks } from './mastered-locks.ts'
 /** A search for locks that another node reads page by page. */
 export class Scan {
   readonly filter: QueryFilter
-  readonly #iterator: Iterator<MasterCopy | undefined>
+  readonly walk: LockWalk = new LockWalk()
+  readonly #iterator: Generator<MasterCopy | undefined, void>
   /** A lock that did not fit in the last reply. */
   #held: MasterCopy | undefined
 
   constructor(locks: MasteredLocks, filter: QueryFilter) {
     this.filter = filter
-    this.#iterator = locks.find(filter)
+    this.#iterator = locks.find(filter, this.walk)
   }
 
   /** Yields `undefined` for a step that found no lock. */
@@ -25,6 +27,11 @@ export class Scan {
   /** The next page begins with this lock. */
   putBack(copy: MasterCopy): void {
     this.#held = copy
+  }
+
+  /** Detaches an unfinished scan from its resource. */
+  close(): void {
+    this.#iterator.return()
   }
 }
 
@@ -43,7 +50,7 @@ export class Scans {
     this.#last += 1
     this.#scans.set(this.#last, scan)
     const [oldest] = this.#scans.keys()
-    if (oldest !== undefined && this.#scans.size > this.#max) this.#scans.delete(oldest)
+    if (oldest !== undefined && this.#scans.size > this.#max) this.take(oldest)?.close()
     return this.#last
   }
 
@@ -54,6 +61,7 @@ export class Scans {
   }
 
   clear(): void {
+    for (const scan of this.#scans.values()) scan.close()
     this.#scans.clear()
   }
 }

@@ -5,6 +5,7 @@
  *     hex:00ff              these bytes
  *     count:42              a whole number of 64 bits, in 8 bytes, highest first
  */
+import { visible } from '@holdfast/primitives/internal'
 import type { ResourceName } from '../model/messages.ts'
 import { textOfUtf8, utf8Of } from '../model/names.ts'
 import { Fault } from './script-error.ts'
@@ -59,7 +60,7 @@ function nameOf(bytes: Uint8Array): string {
 /** `undefined` when the bytes are no UTF-8, or when a terminal would not show them as they are. */
 function asText(name: string): string | undefined {
   const text = textOfUtf8(name)
-  return text === undefined || /[\p{C}\u2028\u2029]/u.test(text) ? undefined : text
+  return text === undefined || visible(text) !== text ? undefined : text
 }
 
 function readHex(digits: string): string {

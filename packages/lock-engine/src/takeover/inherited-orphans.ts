@@ -130,6 +130,7 @@ export class InheritedOrphans {
       cancel: undefined,
       unlock: undefined,
       survival: { orphan: 'sent', adopted: adopted?.from, handOver },
+      tally: undefined,
       // The adopter does not know the orphan's new id, so the orphan identifies its adopter to a new master.
       partner: other && { holder: other.holder, lock: other.lock },
       value: { block: value, sequence: value.sequence, valid: value.valid, isUnconfirmed: false },

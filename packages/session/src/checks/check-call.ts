@@ -91,6 +91,7 @@ const isFilter = isShape<LockFilter>(
     lock: isCount,
     node: isName,
     contended: isFlag,
+    first: isCount,
     search: isName,
     details: isFlag,
     inTheWayOf: isShape<NonNullable<LockFilter['inTheWayOf']>>(

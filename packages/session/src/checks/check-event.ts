@@ -66,7 +66,7 @@ const isMember = isShape<MemberReport>(
   {
     silentMs: isMillis,
     release: isName,
-    counts: isShape<MemberCounts>({ grants: isUint(), waitedMs: isMillis }, {}),
+    counts: isShape<MemberCounts>({ grants: isUint(), waitedMs: isMillis }, { orphans: isUint() }),
   },
 )
 
@@ -194,6 +194,7 @@ const isLock = isShape<LockReport>(
     token: isToken,
     directory: isName,
     position: isUint(),
+    alike: isUint(),
     range: isRange,
     wantedRange: isRange,
     owner: isName,

@@ -6,6 +6,7 @@
  */
 import { olderPeer } from '@holdfast/primitives/internal'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
+import type { NodeStatus } from '../model/node-status.ts'
 import { offerIn } from '../model/offer.ts'
 
 /** The newest version of the session wire that this release speaks. */
@@ -48,7 +49,8 @@ export class PeerVersion {
   }
 
   /** The call as the client sends it. */
-  callFor(call: SessionCall): SessionCall {
+  callFor(given: SessionCall): SessionCall {
+    const call = this.#version < 8 ? callInVersion7(given) : given
     this.#isDue ||= call.kind === 'ticket'
     if (!this.#owesVersion || (call.kind !== 'ping' && call.kind !== 'query')) return call
     this.#owesVersion = false
@@ -84,9 +86,22 @@ function inVersion7(event: SessionEvent): SessionEvent {
     const { isRecovering: _, ...pong } = event
     return pong
   }
-  if (event.kind !== 'report' || event.status?.impaired === undefined) return event
+  if (event.kind !== 'report' || event.status === undefined) return event
   const { impaired: _, ...status } = event.status
-  return { ...event, status }
+  return { ...event, status: { ...status, members: status.members.map(countsInVersion7) } }
+}
+
+function countsInVersion7(member: NodeStatus['members'][number]): NodeStatus['members'][number] {
+  if (member.counts === undefined) return member
+  const { orphans: _, ...counts } = member.counts
+  return { ...member, counts }
+}
+
+/** A node of 0.4.0 lists every lock. */
+function callInVersion7(call: SessionCall): SessionCall {
+  if (call.kind !== 'query' || call.filter?.first === undefined) return call
+  const { first: _, ...filter } = call.filter
+  return { ...call, filter }
 }
 
 type Peer = 'client' | 'node'

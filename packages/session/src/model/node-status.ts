@@ -120,6 +120,8 @@ export interface MemberCounts {
   readonly grants: number
   /** The sum of the times that these locks were waited for. */
   readonly waitedMs: Millis
+  /** How many orphans, hand-over tickets and `runOnce` markers it keeps now. Only for users who may read all. */
+  readonly orphans?: number
 }
 
 /** A node that votes and has no locks. */

@@ -29,7 +29,7 @@ export interface SessionReport {
   readonly forMs: Millis
   /** The time since the node last heard from the program itself. It grows while that blocks its event loop. */
   readonly silentMs: Millis
-  /** How many locks the session has. */
+  /** How many locks the session has, without those that only serve a recipe, such as a semaphore's permits. */
   readonly held: number
   /** How many new locks the session waits for. */
   readonly waiting: number

@@ -100,7 +100,7 @@ function progressOn(
     },
     onReplay({ name, detail }) {
       const sentence = `${name} is played again, as the machine was busy: ${detail}`
-      terminal.tell(json ? sentence : wrap(sentence, terminal.screen).join('\n'), {
+      terminal.tell(json ? sentence : wrap(sentence, terminal.screen), {
         event: 'again',
         name,
       })

@@ -6,7 +6,7 @@ import {
 } from '@holdfast/client'
 import { keyOf, type Summary, Surveyor, summariesOf } from '@holdfast/console/internal'
 import { writeResource } from '@holdfast/lock-engine/internal/script'
-import { defined } from '@holdfast/primitives/internal'
+import { defined, visible } from '@holdfast/primitives/internal'
 import type { Access } from '../../access/access.ts'
 import { openAsAdmin } from '../../access/open-cluster.ts'
 import { EXIT, ExitError, usageError } from '../../io/exit-code.ts'
@@ -57,7 +57,7 @@ export async function locks({ access, terminal, flags }: LocksRequest): Promise<
   const print = (): Promise<boolean> => {
     if (terminal.json) return printJson(source, terminal)
     if (isForCalls || terminal.screen === ENDLESS)
-      return printTables(LOCK_COLUMNS, callsOf(source), terminal)
+      return printTables(LOCK_COLUMNS, callsOf(source, terminal.screen.lines), terminal)
     return printTables(SUMMARY_COLUMNS, locksOf(source), terminal)
   }
   try {
@@ -117,11 +117,14 @@ async function* locksOf(source: Source): AsyncIterable<Summary> {
   const sessions = await findSessions(source.cluster)
   // A wait cycle may pass through other lockspaces.
   const surveyor = new Surveyor(CONTENDED_MAX)
-  await surveyor.read(source.list)
+  await surveyor.read(source.list, sessions)
   const { contended, semaphores } = surveyor.finish(sessions)
   yield* contended.filter((one) => isInSpace(one, source.space))
   const shown = new Set(contended.map(({ key }) => key))
-  for await (const page of pagesOf(summariesOf(listInSpace(source), semaphores), pageSize)) {
+  for await (const page of pagesOf(
+    summariesOf(listInSpace(source, { first: 1 }), semaphores),
+    pageSize,
+  )) {
     yield* page.filter(({ key }) => !shown.has(key)).sort(byName)
   }
 }
@@ -131,16 +134,24 @@ function byName(a: Summary, b: Summary): number {
 }
 
 /** One row for each holder and each call. The locks with the longest waits come first, each with its holders ahead. */
-async function* callsOf(source: Source): ReturnType<List> {
+async function* callsOf(source: Source, lines: number): ReturnType<List> {
+  // What the masters sum up lies beyond the end of the screen.
+  const onScreen = Number.isFinite(lines) ? { first: Math.max(3, lines) } : {}
   const first: LockReport[] = []
-  for await (const lock of listInSpace(source, { contended: true })) first.push(lock)
+  for await (const lock of listInSpace(source, { ...onScreen, contended: true })) first.push(lock)
   const waitedMs = ({ queue, forMs }: LockReport): number => (queue === 'granted' ? 0 : forMs)
   first.sort((a, b) => waitedMs(b) - waitedMs(a))
   const byResource = Map.groupBy(first, ({ resource }) => keyOf(resource))
-  for (const all of byResource.values()) yield* all.sort(byResourceAndQueue)
-  for await (const page of pagesOf(listInSpace(source), pageSize)) {
-    yield* page.filter(({ resource }) => !byResource.has(keyOf(resource))).sort(byResourceAndQueue)
+  for (const all of byResource.values()) yield* all.filter(isWhole).sort(byResourceAndQueue)
+  for await (const page of pagesOf(listInSpace(source, onScreen), pageSize)) {
+    yield* page
+      .filter((lock) => isWhole(lock) && !byResource.has(keyOf(lock.resource)))
+      .sort(byResourceAndQueue)
   }
+}
+
+function isWhole({ alike }: LockReport): boolean {
+  return alike === undefined
 }
 
 async function* listInSpace({ list, space }: Source, more?: LockQueryFilter): ReturnType<List> {
@@ -170,7 +181,7 @@ function isInSpace({ resource }: Pick<LockReport, 'resource'>, space: string | u
 
 function noLocks({ space }: LocksFlags, resolved: ResolvedLock | undefined): string {
   if (resolved !== undefined) return `no locks on ${resolved.shown}`
-  return space === undefined ? 'no locks' : `no locks in ${space}`
+  return space === undefined ? 'no locks' : `no locks in ${visible(space)}`
 }
 
 /** A node refuses a query for an unknown name, and any query while the members of the cluster change. */

@@ -1,6 +1,7 @@
 import type { Cluster, LockQueryFilter, LockReport, SessionReport } from '@holdfast/client'
 import { reservedFor } from '@holdfast/client/internal'
 import {
+  countOf,
   isAuxiliary,
   lastingIdOf,
   nameOfSession,
@@ -20,6 +21,9 @@ import { findLocks } from '../queries/find-locks.ts'
 import { type NamedLock, resolveLock } from '../queries/named-lock.ts'
 import { byResourceAndQueue, nameOfLock } from './locks-table.ts'
 
+/** How many holders get a line, and how many calls of each queue. */
+const LISTED_MAX = 10_000
+
 /** `holdfast show`: describes one lock, with its holders, waiters and value block. */
 export async function show(
   cluster: Cluster,
@@ -29,32 +33,49 @@ export async function show(
   const { resource, shown, semaphore } = await resolveLock(cluster, named, terminal, {
     withRecipes: true,
   })
-  const find = (filter: LockQueryFilter) => findLocks(cluster, { ...filter, details: true })
+  // Only the JSON shows the blockers of each lock, which are most of its bytes.
+  const find = async ({ first = LISTED_MAX, ...filter }: LockQueryFilter) =>
+    terminal.json
+      ? findLocks(cluster, { ...filter, details: true })
+      : findLocks(cluster, { ...filter, first }, { most: Number.POSITIVE_INFINITY })
   const found = await (semaphore ? readSemaphore(semaphore, find) : find({ resource }))
   const locks = found.toSorted(byResourceAndQueue)
-  if (terminal.json) terminal.print(toJson({ locks }))
-  else
-    terminal.print(
-      ((semaphore && describeSemaphore(locks)) ?? describeLocks(locks, shown))
-        .flatMap((line) => wrap(line, terminal.screen))
-        .join('\n'),
-    )
+  if (terminal.json) {
+    terminal.print(toJson({ locks }))
+    return EXIT.ok
+  }
+  const [{ value } = {}] = await findLocks(cluster, { resource, details: true }, { most: 1 })
+  const lines = (semaphore && describeSemaphore(locks)) ?? describeLocks(locks, shown, value)
+  terminal.print(lines.flatMap((line) => wrap(line, terminal.screen)).join('\n'))
   return EXIT.ok
 }
 
-function describeLocks(locks: readonly LockReport[], shown: string): readonly string[] {
+function describeLocks(
+  locks: readonly LockReport[],
+  shown: string,
+  value: LockReport['value'],
+): readonly string[] {
   const [first] = locks
   if (first === undefined) return [`No program has or wants ${shown}.`]
-  const { master, directory, value } = first
+  const { master, directory } = first
   const holders = locks.filter(({ granted }) => granted !== undefined)
   const waiters = locks.filter(({ queue }) => queue !== 'granted')
   return [
     `${shownName(first)} is ${holders.length === 0 ? 'held by nobody' : 'held by'}`,
-    ...holders.map((lock) => `  ${whoHas(lock)}`),
+    ...linesOf(holders, whoHas),
     ...(waiters.length === 0 ? ['No program waits for it.'] : ['and wanted by']),
-    ...waiters.map((lock) => `  ${whoWants(lock)}`),
+    ...linesOf(waiters, whoWants),
     ...describeValue(value),
     `Its master is ${master}${directory === undefined ? '' : `, as ${directory} knows`}.`,
+  ]
+}
+
+function linesOf(locks: readonly LockReport[], describe: typeof whoHas): readonly string[] {
+  const listed = locks.filter(({ alike }) => alike === undefined)
+  const others = locks.reduce((sum, lock) => sum + countOf(lock), -listed.length)
+  return [
+    ...listed.map((lock) => `  ${describe(lock)}`),
+    ...(others > 0 ? [`  and ${others} more`] : []),
   ]
 }
 

@@ -3,6 +3,7 @@ import { hostname } from 'node:os'
 import type { Cluster, NodeStatus, SessionReport } from '@holdfast/client'
 import {
   busiestFirst,
+  countHeld,
   isOwn,
   isSlow,
   MANY_LOCKS,
@@ -45,7 +46,7 @@ export async function status(cluster: Cluster, terminal: Terminal): Promise<numb
   // A node that grants nothing knows only its own sessions.
   const sessions = known.trouble === undefined ? await sessionsIfKnown(cluster) : undefined
   const waits = sessions && (await waitsIfKnown(cluster, sessions))
-  const use = sessions && usageOf(sessions)
+  const use = sessions && { ...usageOf(sessions), held: await countHeld(cluster, sessions) }
   const [oldestWait] = waits?.waits ?? []
   const stalled = (sessions ?? []).filter(isStalled)
   const lines = [

@@ -18,7 +18,7 @@ import { type Terminal, toJson } from '../../io/terminal.ts'
 import { delay } from '../../io/timer.ts'
 import { findLocks } from '../queries/find-locks.ts'
 import { readSessions } from '../queries/find-sessions.ts'
-import { describeCycles, readWaits, waitsIfKnown } from '../queries/find-waits.ts'
+import { CONTENDED_MAX, describeCycles, readWaits, waitsIfKnown } from '../queries/find-waits.ts'
 import { addressOf } from '../queries/named-lock.ts'
 import { moreSessions, sessionTable } from './sessions.ts'
 import { membersOf, verdictOf } from './status.ts'
@@ -57,9 +57,11 @@ export async function watch(
   if (pauseMs < PAUSE_MS_MIN)
     throw usageError(`--interval ${interval} must be at least ${PAUSE_MS_MIN}ms`)
   const clear = process.stdout.isTTY && !terminal.json && !once ? CLEAR : ''
+  // The JSON has every waiting call.
+  const first = terminal.json ? CONTENDED_MAX : undefined
   const show = async (): Promise<number> => {
     // A wait cycle that is still too recent appears in the next refresh.
-    const seen = await takeSnapshot(cluster, once ? waitsIfKnown : readWaits)
+    const seen = await takeSnapshot(cluster, once ? waitsIfKnown : readWaits, first)
     terminal.print(terminal.json ? await inJson(cluster, seen) : clear + inTables(seen, terminal))
     return seen.status.trouble === undefined ? EXIT.ok : EXIT.unavailable
   }
@@ -80,11 +82,15 @@ function isOutage(error: unknown): error is Error {
   return ConnectError.is(error) || SessionClosedError.is(error) || CallRefusedError.is(error)
 }
 
-async function takeSnapshot(cluster: Cluster, read: typeof readWaits): Promise<Snapshot> {
+async function takeSnapshot(
+  cluster: Cluster,
+  read: typeof readWaits,
+  first?: number,
+): Promise<Snapshot> {
   const status = await cluster.status()
   const { known: sessions, isPartial } = await readSessions(cluster)
   const waits =
-    status.trouble === undefined && !isPartial ? await read(cluster, sessions) : undefined
+    status.trouble === undefined && !isPartial ? await read(cluster, sessions, first) : undefined
   return { status, waits, sessions }
 }
 

@@ -2,6 +2,8 @@
 import type { Cluster, LockReport, SessionReport } from '@holdfast/client'
 import { reservedFor } from '@holdfast/client/internal'
 import {
+  countOf,
+  FIRST,
   HOLDERS_MAX,
   isAuxiliary,
   keyOfSession,
@@ -54,7 +56,9 @@ export async function why(cluster: Cluster, named: NamedLock, terminal: Terminal
   const survey = await untilKnown(cluster, () => waitsIfKnown(cluster, sessions))
   const locks = semaphore
     ? await readSemaphore(semaphore, (filter) => findLocks(cluster, filter))
-    : (await findLocks(cluster, { resource })).map((lock) => survey.semaphores.mark(lock))
+    : (await findLocks(cluster, { resource, first: FIRST })).map((lock) =>
+        survey.semaphores.mark(lock),
+      )
   const path = follow(locks, survey, new WaitGraph(survey.waits, sessions))
   const steps = path.steps.map((step) => ({
     ...step,
@@ -169,7 +173,7 @@ function follow(
   // The command may name a single slot, whose holder the path of the waiters need not pass.
   const isSlot = holders[0] !== undefined && semaphoreOf(holders[0]) !== undefined
   const holder = isSlot ? graph.slowestOf(holders) : holders[0]
-  const others = holders.length - 1
+  const others = holders.reduce((sum, lock) => sum + countOf(lock), -1)
   if (holder === undefined || (isSlot ? ofWaiters.isCircle : ofWaiters.steps.length > 0))
     return { ...ofWaiters, steps: stepsOf(ofWaiters, graph, survey) }
   // A deadlock of other tasks of its program does not block this holder.

@@ -33,5 +33,8 @@ async function reportWhySlow(cluster: Cluster, terminal: Terminal): Promise<void
   const isStuck = status.trouble !== undefined || status.unfenced !== undefined
   const advice = isStuck ? adviceOf(status, terminal.paint) : []
   const lines = ['the command waits until the last change of the cluster is complete', ...advice]
-  terminal.tell(lines.join('\n'), { event: 'waiting' })
+  terminal.tell(
+    lines.flatMap((line) => line.split('\n')),
+    { event: 'waiting' },
+  )
 }

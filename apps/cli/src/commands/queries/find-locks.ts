@@ -3,8 +3,10 @@ import { setTimeout as delay } from 'node:timers/promises'
 import {
   CallRefusedError,
   type Cluster,
+  type LockQuery,
   type LockQueryFilter,
   type LockReport,
+  type SessionReport,
 } from '@holdfast/client'
 import type { Surveyor } from '@holdfast/console/internal'
 import { EXIT, ExitError } from '../../io/exit-code.ts'
@@ -34,12 +36,13 @@ type Take = (lock: LockReport) => boolean
 export function findLocks(
   cluster: Cluster,
   filter: LockQueryFilter,
-  { most = LOCKS_MAX, isWanted = () => true }: Choice = {},
+  { most = LOCKS_MAX, isWanted }: Choice = {},
 ): Promise<readonly LockReport[]> {
+  const pageSize = isWanted === undefined ? Math.min(most, 1_000) : 1_000
   return untilKnown(cluster, async () => {
     const found: LockReport[] = []
-    const take: Take = (lock) => !isWanted(lock) || found.push(lock) < most
-    return (await readWhole(cluster, filter, take)) ? found : undefined
+    const take: Take = (lock) => isWanted?.(lock) === false || found.push(lock) < most
+    return (await readWhole(cluster, { filter, pageSize }, take)) ? found : undefined
   })
 }
 
@@ -65,7 +68,11 @@ export async function untilKnown<Result>(
  * Queries once. Returns false if the result may be incomplete, or if the query times out because a member has
  * failed.
  */
-export async function readIfKnown(cluster: Cluster, surveyor: Surveyor): Promise<boolean> {
+export async function readIfKnown(
+  cluster: Cluster,
+  surveyor: Surveyor,
+  sessions: readonly SessionReport[],
+): Promise<boolean> {
   const silence = Promise.withResolvers<false>()
   const timer = setTimeout(() => silence.resolve(false), IDLE_TIMEOUT_MS)
   let isWhole = true
@@ -80,7 +87,7 @@ export async function readIfKnown(cluster: Cluster, surveyor: Surveyor): Promise
     }
   }
   try {
-    return await Promise.race([surveyor.read(list).then(() => isWhole), silence.promise])
+    return await Promise.race([surveyor.read(list, sessions).then(() => isWhole), silence.promise])
   } catch (error) {
     if (CallRefusedError.is(error)) return false
     throw error
@@ -90,13 +97,13 @@ export async function readIfKnown(cluster: Cluster, surveyor: Surveyor): Promise
 }
 
 /** False when locks may be missing. */
-async function readWhole(cluster: Cluster, filter: LockQueryFilter, take: Take): Promise<boolean> {
+async function readWhole(cluster: Cluster, query: LockQuery, take: Take): Promise<boolean> {
   let isWhole = true
   const onPartial = (): void => {
     isWhole = false
   }
   try {
-    for await (const lock of cluster.locks({ filter, onPartial })) {
+    for await (const lock of cluster.locks({ ...query, onPartial })) {
       if (!take(lock)) break
     }
   } catch (error) {

@@ -18,9 +18,10 @@ export const CONTENDED_MAX = 100_000
 export async function readWaits(
   cluster: Cluster,
   sessions: readonly SessionReport[],
+  first?: number,
 ): Promise<Survey | undefined> {
-  const surveyor = new Surveyor(CONTENDED_MAX)
-  const isKnown = await readIfKnown(cluster, surveyor)
+  const surveyor = new Surveyor(CONTENDED_MAX, first)
+  const isKnown = await readIfKnown(cluster, surveyor, sessions)
   return isKnown ? surveyor.finish(sessions) : undefined
 }
 
@@ -28,11 +29,12 @@ export async function readWaits(
 export async function waitsIfKnown(
   cluster: Cluster,
   sessions: readonly SessionReport[],
+  first?: number,
 ): Promise<Survey | undefined> {
-  const first = await readWaits(cluster, sessions)
-  if (first?.hasYoungCircle !== true) return first
+  const survey = await readWaits(cluster, sessions, first)
+  if (survey?.hasYoungCircle !== true) return survey
   await delay(CIRCLE_MS)
-  return await readWaits(cluster, sessions)
+  return await readWaits(cluster, sessions, first)
 }
 
 /** One line for each of the first `most` wait cycles, plus notes on what was omitted. */

@@ -39,6 +39,10 @@ export function readResource(typed: {
   readonly space?: string | undefined
 }): ResourceAddress {
   const path = typed.names.map((name) => readGivenName('--resource', name))
+  if (path.length > 16 || path.reduce((sum, { length }) => sum + length, 0) > 1_024)
+    throw usageError(
+      'a lock has at most 16 names, of 1,024 bytes together: give fewer or shorter ones',
+    )
   const name = path.pop() ?? ''
   return { space: readGivenSpace(typed.space ?? 'default'), name, ...(path.length > 0 && { path }) }
 }

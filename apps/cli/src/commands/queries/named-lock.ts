@@ -17,6 +17,7 @@ import type {
 import { markerName, reservedFor } from '@holdfast/client/internal'
 import { isAuxiliary, kindOf, semaphoreOf, shownName, WEB_ROOT } from '@holdfast/console/internal'
 import { Fault, readName, writeName, writeResource } from '@holdfast/lock-engine/internal/script'
+import { visible } from '@holdfast/primitives/internal'
 import { ExitError, usageError } from '../../io/exit-code.ts'
 import { GAP } from '../../io/fit-text.ts'
 import { typedName } from '../../io/format-lock.ts'
@@ -45,6 +46,8 @@ interface ResolveOptions {
   readonly withRecipes?: boolean
 }
 
+/** All names of a resource together. */
+const PATH_BYTES_MAX = 1_024
 /** How many names an error suggests. */
 const OFFERED_MAX = 5
 
@@ -93,7 +96,7 @@ function freeLock(
 ): ResolvedLock {
   const mayHaveSpace = named.space === undefined && typed.includes('/')
   const resource = candidates.free(literal, !mayHaveSpace)
-  return { resource, shown: mayHaveSpace ? typed : `${named.space ?? 'default'}/${typed}` }
+  return { resource, shown: visible(mayHaveSpace ? typed : `${named.space ?? 'default'}/${typed}`) }
 }
 
 /** A printed resource need not be a valid literal name, as `hex:00ff/a` shows. */
@@ -116,7 +119,7 @@ async function findPrinted(
     const lock = await candidates.lockOn(addressOf(resource))
     if (lock !== undefined) found.push(lock.resource)
   }
-  if (found.length > 0 || !typed.includes(GAP)) return found
+  if (found.length > 0 || !typed.includes(GAP) || isTooLong(typed)) return found
   const gaps = [...typed.matchAll(new RegExp(GAP, 'g'))]
   return await findResources(cluster, searchFor(typed.split(GAP)[0]), (shown) =>
     gaps.some(
@@ -153,6 +156,7 @@ export async function findMarker(
 
 /** Every resource that would print as `typed`. A name may itself contain `/`, ` > ` or `\x`. */
 function candidatesOf(typed: string): readonly ResourceName[] {
+  if (isTooLong(typed)) return []
   const candidates = new Map<string, ResourceName>()
   for (const { index } of typed.matchAll(/\//g)) {
     const [space, rest] = [typed.slice(0, index), typed.slice(index + 1)]
@@ -166,6 +170,14 @@ function candidatesOf(typed: string): readonly ResourceName[] {
   return [...candidates.values()]
 }
 
+/** True when no resource prints as so long a text. Counts a byte for `\xNN`, and none for other encodings. */
+function isTooLong(typed: string): boolean {
+  const encodings = /\\x[\da-f]|hex:[\da-fA-F]*|count:\d*|text:| > /g
+  return (
+    typed.length > 5 * PATH_BYTES_MAX || typed.replace(encodings, '').length > PATH_BYTES_MAX + 1
+  )
+}
+
 /** Errors and reports of deadlocks write some bytes as `\xNN`. */
 function readEscaped(word: string): string {
   return readName(`text:${word}`).replaceAll(/\\x([\da-f]{2})/g, (_, hex) => readName(`hex:${hex}`))
@@ -176,7 +188,7 @@ function resourceOf(words: readonly string[], read: typeof readName): ResourceNa
     const all = words.map(read)
     const [space = '', ...names] = all
     const fits = all.every(({ length }) => length >= 1 && length <= 255)
-    if (!fits || names.length > 16 || all.join('').length > 1_024) return undefined
+    if (!fits || names.length > 16 || all.join('').length > PATH_BYTES_MAX) return undefined
     return { space, name: names.pop() ?? '', path: names }
   } catch (error) {
     if (Fault.is(error)) return undefined
@@ -202,7 +214,7 @@ async function findSimilar(
     return isNamed && !isSame(lock) && reservedFor(lock) === 'a hand-over ticket'
   }
   const isWanted = (lock: LockReport): boolean => isSame(lock) || isPart(lock) || isTicket(lock)
-  const all = await findLocks(cluster, searchFor(typed), { isWanted })
+  const all = isTooLong(typed) ? [] : await findLocks(cluster, searchFor(typed), { isWanted })
   return {
     same: resourcesOf(all.filter(isSame)),
     parts: all.filter(isPart),
@@ -243,7 +255,7 @@ function recipeAmong(
 /** A server-side substring filter for part of a printed name, unless the part may be encoded. */
 function searchFor(part = ''): LockQueryFilter {
   const isPlain = part !== '' && !/hex:|text:|(^|[/ ])(h|he|hex|t|te|tex|text)$/.test(part)
-  return isPlain ? { search: Buffer.from(part).subarray(0, 255) } : {}
+  return isPlain ? { search: Buffer.from(part).subarray(0, 255), first: 1 } : { first: 1 }
 }
 
 async function findResources(

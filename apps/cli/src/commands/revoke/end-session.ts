@@ -66,7 +66,7 @@ export async function endSession(
   if (open !== undefined) {
     const loses = held.length === 0 ? 'which holds no lock' : `which loses ${namesOf(held)}`
     const question = `This ends session ${session} of ${whose(open)}, ${loses}.`
-    terminal.tell([question, ...describeSiblings(others)].join('\n'), { event: 'asked' })
+    terminal.tell([question, ...describeSiblings(others)], { event: 'asked' })
     if (yes !== true) await confirm(terminal)
     await revoke(cluster, open, reason)
   } else if (held.length > 0) {

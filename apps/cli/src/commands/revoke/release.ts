@@ -66,8 +66,8 @@ export async function release(
   const who = listed.map((lock) => `  ${semaphore ? `${shownName(lock)}: ` : ''}${whoHas(lock)}`)
   if (force !== true) throw usageError([whyForce(listed, resolved), ...who])
   const name = semaphore ? shown : namesOf(listed.slice(0, 1))
-  const again = taken.locks.some(isMarker) ? '\nThe job can then run again.' : ''
-  terminal.tell(`This takes ${name} from\n${who.join('\n')}${again}`, { event: 'asked' })
+  const again = taken.locks.some(isMarker) ? ['The job can then run again.'] : []
+  terminal.tell([`This takes ${name} from`, ...who, ...again], { event: 'asked' })
   if (yes !== true) await confirm(terminal)
   const revoker = new Revoker(cluster, reason, terminal)
   for await (const { left, waitedMs } of whileHeld(taken, find)) {
@@ -182,7 +182,7 @@ class Revoker {
     const fields = { event: 'no-answer', sessions: [session] }
     if (others.length > 0) {
       const advice = `This command waits. To take all these locks now: holdfast end-session ${name}`
-      this.#terminal.tell(`${silence} also holds or wants ${namesOf(others)}.\n${advice}`, fields)
+      this.#terminal.tell([`${silence} also holds or wants ${namesOf(others)}.`, advice], fields)
       return
     }
     this.#terminal.tell(`${silence} has no other lock, so this command ends it.`, fields)

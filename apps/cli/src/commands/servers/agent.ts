@@ -1,7 +1,9 @@
 /** `holdfast agent`: serves programs in other languages, on a socket or on standard input and output. */
+
 import { setFlagsFromString } from 'node:v8'
 import { type Agent, createAgent } from '@holdfast/agent'
 import { watchStopSignals } from '@holdfast/node/internal/stop-signals'
+import { visible } from '@holdfast/primitives/internal'
 import type { Access } from '../../access/access.ts'
 import { dialOptionsOf } from '../../access/open-cluster.ts'
 import { EXIT } from '../../io/exit-code.ts'
@@ -30,7 +32,7 @@ export async function runAgent(setup: AgentSetup): Promise<number> {
     // The nodes keep the locks until their leases expire.
     void second.then(() => process.exit(EXIT.interrupted))
     await first
-    const onWait = (message: string): void => terminal.tell(`${message}\nCtrl-C ends it now.`)
+    const onWait = (message: string): void => terminal.tell([message, 'Ctrl-C ends it now.'])
     await agent.close({ drainMs: graceMs, onWait })
   }
   if (socket === undefined) await serveParent(agent, stop, terminal)
@@ -62,7 +64,7 @@ async function serveSocket(
   // A lack of descriptors must not cost the other programs their locks.
   server.on('error', ({ message }) => terminal.tell(`A program could not connect: ${message}`))
   const { path } = options
-  terminal.print(terminal.json ? toJson({ socket: path }) : `The agent listens on ${path}`)
+  terminal.print(terminal.json ? toJson({ socket: path }) : `The agent listens on ${visible(path)}`)
   // The socket stays open meanwhile, because a holder may be waiting for a program that has yet to connect.
   await stopped
   server.close()

@@ -326,7 +326,7 @@ export class AdminHandler {
       case 'sessions':
         return { sessions: this.#page(question.after, now) }
       case 'counts':
-        return { counts: countsOf(this.#context.engine.times) }
+        return { counts: { ...countsOf(engine.times), orphans: engine.countOrphans() } }
       default:
         return this.#revokeHere(question, now)
     }
@@ -347,7 +347,7 @@ export class AdminHandler {
         session,
         program,
         ...times,
-        ...this.#context.engine.countsOf(session),
+        ...this.#context.engine.usageOf(session),
       })
       if (page.length === SESSIONS_PER_MESSAGE) break
     }

@@ -18,7 +18,7 @@ export function branchesHere(
     routes
       .branchesOf(id)
       .filter(({ phase }) => phase !== 'attached' && phase !== 'replaced')
-      .map(({ session }) => ({ id, session, ...engine.countsOf(session) })),
+      .map(({ session }) => ({ id, session, ...engine.usageOf(session) })),
   )
   return all.slice(0, BRANCHES_PER_MESSAGE)
 }

@@ -1,6 +1,7 @@
 /** The counters of all members, from which a dashboard computes rates. */
 import type { LockTimes } from '@holdfast/lock-engine/internal'
 import type { NodeName } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
 import type { MemberCounts, NodeStatus } from '@holdfast/session/internal'
 
 export function countsOf({ waited }: LockTimes): MemberCounts {
@@ -23,8 +24,10 @@ export function addCounts(
   for (const [at, member] of status.members.entries()) {
     ask(member.node, (counts) => {
       // A later release may have sent more fields.
-      if (counts)
-        members[at] = { ...member, counts: { grants: counts.grants, waitedMs: counts.waitedMs } }
+      if (counts) {
+        const { grants, waitedMs, orphans } = counts
+        members[at] = { ...member, counts: defined<MemberCounts>({ grants, waitedMs, orphans }) }
+      }
       waitsFor -= 1
       if (waitsFor === 0) done({ ...status, members })
     })

@@ -222,7 +222,7 @@ const isAdminResponse = hasShape<AdminResponse>(
     programs: isListOf(isSessionProgram, SESSIONS_PER_MESSAGE),
     sessions: isListOf(isSessionFacts, SESSIONS_PER_MESSAGE),
     branches: isListOf(isBranchFacts, BRANCHES_PER_MESSAGE),
-    counts: hasShape<MemberCounts>({ grants: number, waitedMs: number }, {}),
+    counts: hasShape<MemberCounts>({ grants: number, waitedMs: number }, { orphans: number }),
     taskHolds: isListOf(isListOf(number, taskLimits.holdsMax), taskLimits.perMessageMax),
     fault: isDetail,
   },

@@ -1,0 +1,70 @@
+// @module-tag slow
+/** The command `holdfast console` in Chromium, on nodes that are processes. */
+import { connect } from '@holdfast/client'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { startPlayCluster } from '../../cli/test/support/play-cluster.ts'
+import { startCommand } from '../../cli/test/support/running.ts'
+import { Tunnel } from '../../cli/test/support/tunnel.ts'
+import { browserPath, launch } from './browser.ts'
+
+const inChromium = test.skipIf(browserPath === undefined)
+const browser = browserPath === undefined ? undefined : await launch()
+afterAll(() => browser?.close())
+const cluster = await startPlayCluster({ nodes: 3 })
+
+async function startAt(node: string): Promise<URL> {
+  const running = startCommand(['console', '--port', '0', '--address', node], cluster.variables)
+  onTestFinished(() => void running.child.kill('SIGKILL'))
+  await running.said('Open this address')
+  return new URL(await expect.poll(running.stdout).toMatch(/\n/).then(running.stdout))
+}
+
+async function open(address: URL) {
+  const page = await browser.newPage()
+  onTestFinished(() => page.close())
+  await page.goto(address.href)
+  const textOf = (selector: string) => page.locator(selector).first().textContent()
+  const says = (selector: string, text: string | RegExp, timeout = 30_000) =>
+    expect.poll(() => textOf(selector), { timeout }).toMatch(text)
+  await says('[role=status]', 'All is well.')
+  return { page, says, textOf }
+}
+
+inChromium('a page whose connection hangs says that its data is old, and recovers', async () => {
+  const address = await startAt(cluster.addressOf('n2'))
+  using tunnel = await Tunnel.open(address.href)
+  address.port = new URL(tunnel.address).port
+  const { page, says, textOf } = await open(address)
+  const silence = tunnel.silence(8_000)
+  await says('[role=status]', 'data is old', 7_000)
+  expect(await textOf('header')).toMatch(/\d s old, through n2/)
+  expect(await page.locator('figure.stale b').allTextContents()).toEqual(
+    Array(4).fill(expect.stringMatching(/ s old$/)),
+  )
+  await silence
+  tunnel.cut()
+  await says('[role=status]', 'All is well.')
+  await says('header', 'Live')
+  expect(await page.locator('figure.stale').count()).toBe(0)
+})
+
+inChromium('the page goes on when the connection to its node hangs', async () => {
+  using tunnel = await Tunnel.open(cluster.addressOf('n2'))
+  const { says } = await open(await startAt(tunnel.address))
+  await tunnel.silence(0)
+  await using program = await connect(cluster.addressOf('n3'), cluster.login)
+  await program.lockspace('shop').acquire('after-the-hang')
+  await says('#locks', 'shop/after-the-hang')
+  await says('header', 'Live')
+})
+
+inChromium('the page goes on through another node when its only one is killed', async () => {
+  const { says } = await open(await startAt(cluster.addressOf('n1')))
+  await says('header', 'Live, through n1')
+  await cluster.endNode('n1', 'SIGKILL')
+  await says('header', /Live, through n[23]/)
+  await says('[role=status]', 'n1 is away')
+  await using program = await connect(cluster.addressOf('n3'), cluster.login)
+  await program.lockspace('shop').acquire('after-the-kill')
+  await says('#locks', 'shop/after-the-kill')
+})

@@ -40,7 +40,7 @@ const [what] = positionals
 
 if (what === 'ranges') print(measureRanges(forMs), rangeTable)
 else if (what === 'names') print(measureNames(forMs), nameTable)
-else if (what === 'tools') print(await measureTools(scale), toolTable)
+else if (what === 'tools') print(await measureTools(scale, positionals.slice(1)), toolTable)
 else if (what === 'stages') print(await measureStages(forMs), stageTable)
 else if (what === 'machine') print(await measureMachine(forMs), machineTable)
 else if (values.beside === undefined) await measureTable(chosenRows())

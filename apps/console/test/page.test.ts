@@ -172,6 +172,5 @@ inChromium('the page shows who is next, all who share a lock, and names as writt
   await says('#chain details', '2 more calls')
   await says('#chain details', '3 more holders')
   expect(await page.locator('#chain .box:has-text("reader-")').count()).toBe(8)
-  await page.screenshot({ path: '/tmp/e-shot.png', fullPage: true })
   expect(faults).toEqual([])
 })

@@ -49,7 +49,11 @@ const REPORT_CPU =
 const whole = (): Call => ({ name: 'hot', mode: 'EX', alone: true, noDeadlockWait: true })
 const ranged = (at: number): Call => ({ ...whole(), range: { start: BigInt(at), end: BigInt(at) } })
 
-export async function measureTools(scale: number): Promise<readonly ToolCost[]> {
+/** `chosen`: the numbers of the crowds, from 0. Empty for all. */
+export async function measureTools(
+  scale: number,
+  chosen: readonly string[],
+): Promise<readonly ToolCost[]> {
   const [calls = 0, ranges = 0, few = 0] = [500_000, 120_000, 20_000].map((n) =>
     Math.ceil(n * scale),
   )
@@ -60,7 +64,8 @@ export async function measureTools(scale: number): Promise<readonly ToolCost[]> 
     { name: `${ranges} ranges`, holders: ranges, waiters: ranges, callOf: ranged },
   ]
   const costs: ToolCost[] = []
-  for (const crowd of crowds) costs.push(...(await measureCrowd(crowd)))
+  for (const crowd of crowds.filter((_, at) => chosen.length === 0 || chosen.includes(`${at}`)))
+    costs.push(...(await measureCrowd(crowd)))
   return costs
 }
 

@@ -35,16 +35,19 @@ test('a cycle through the middle of a long queue is found', async () => {
   await using web = await open('web')
   const [a, b] = [one.lockspace('deep'), web.lockspace('deep')]
   const crowd = (count: number) => Array.from({ length: count }, () => b.enqueue(call('hot')))
+  const stop = new AbortController()
+  const { signal } = stop
+  using _ = { [Symbol.dispose]: () => stop.abort() }
   const isQueued = Promise.withResolvers<void>()
   const first = a.request('hot', async () => {
     await isQueued.promise
-    await a.request('other', () => undefined)
+    await a.request('other', { signal }, () => undefined)
   })
   await expect.poll(() => a.whoHas('hot')).toBeDefined()
   crowd(2_100)
   const second = b.request('other', async () => {
     isQueued.resolve()
-    await b.request('hot', () => undefined)
+    await b.request('hot', { signal }, () => undefined)
   })
   await isQueued.promise
   crowd(100)

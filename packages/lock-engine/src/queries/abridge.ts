@@ -50,7 +50,7 @@ export function isSample(copy: MasterCopy): copy is Sample {
 }
 
 function sampleOf(copy: MasterCopy, { position }: LockWalk): Placed {
-  return { ...copy, position }
+  return { ...copy, position } as Placed
 }
 
 /** What a semaphore's permit counts for depends on its range. */

@@ -1,6 +1,6 @@
 /** Draws the wait-for graph, laid out by dagre. */
 import { Graph, layout } from '@dagrejs/dagre'
-import { html, nothing, svg, type TemplateResult } from 'lit-html'
+import { html, svg, type TemplateResult } from 'lit-html'
 import { repeat } from 'lit-html/directives/repeat.js'
 import type { Arrow, Box, Chain } from '../model/responses.ts'
 import { type Content, duration, hrefOf, note } from './parts.ts'
@@ -17,7 +17,7 @@ const LINE_MAX = 26
 const LINES_MAX = 3
 /** A wider drawing scrolls on a phone, because its letters would get too small. */
 const WIDE = 480
-/** A wider drawing is tried from left to right, which stacks many holders. */
+/** A wider drawing is tried from left to right, which stacks many holders. If it stays wider, it scrolls. */
 const WIDTH_MAX = 800
 const LABEL = { width: 66, height: 28, labelpos: 'c' } as const
 
@@ -35,7 +35,7 @@ export function drawChain({ name, boxes, arrows, hasMore }: Chain): Content {
   const sentenceOf = (arrow: Arrow): string =>
     `${titles.get(arrow.from)} → ${titles.get(arrow.to)}: ${labelOf(arrow)}${arrow.isInCircle ? ', in a cycle' : ''}`
   return html`<div class="drawing" tabindex="0">
-      <svg viewBox="0 0 ${width} ${height}" width=${width} class=${width > WIDE ? 'wide' : nothing} role="group" aria-label="The waits around ${name}">
+      <svg viewBox="0 0 ${width} ${height}" width=${width} class="${width > WIDE ? 'wide' : ''} ${width > WIDTH_MAX ? 'widest' : ''}" role="group" aria-label="The waits around ${name}">
         ${['head', 'circle-head'].map(arrowHead)}
         ${arrows.map((arrow) => drawArrow(arrow, graph.edge(arrow.from, arrow.to)))}
         ${repeat(

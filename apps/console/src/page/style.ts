@@ -85,7 +85,8 @@ code, .name, .lock text { font-family: ui-monospace, monospace; font-size: 12px;
 
 .drawing { max-height: 720px; margin: auto 0; overflow: auto; }
 svg { display: block; margin: auto; max-width: 100%; font-size: 12px; }
-svg.wide { min-width: 440px; max-width: 130%; }
+svg.wide { min-width: 440px; }
+svg.widest { max-width: 130%; }
 svg text { fill: var(--text); white-space: pre; }
 .box rect { fill: var(--panel); stroke: var(--dim); }
 .box text { text-anchor: middle; font-weight: 600; }

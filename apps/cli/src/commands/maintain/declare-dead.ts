@@ -62,7 +62,7 @@ async function declareOn(
     ...(isAll ? [ALL] : []),
     RISK,
   ]
-  terminal.tell(plan.join('\n'), { event: 'plan', cluster, dead, isAll })
+  terminal.tell(plan, { event: 'plan', cluster, dead, isAll })
   if (!yes) await confirm(terminal)
   await onStore(operator, async (signal) => {
     // The question may have been open for long.

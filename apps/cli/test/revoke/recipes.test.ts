@@ -9,6 +9,8 @@ import { startOneNode } from '../support/one-node.ts'
 import { startCommand } from '../support/running.ts'
 
 const open = await startOneNode()
+// Loading the command can stall this process, and its node, for so long that locks are lost.
+await holdfast('why', 'nothing')
 const work = ({ signal }) => once(signal, 'abort')
 const begin = (...calls: readonly unknown[]) => void Promise.allSettled(calls)
 async function said(...words: readonly string[]) {

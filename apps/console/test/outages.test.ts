@@ -15,8 +15,8 @@ const cluster = await startPlayCluster({ nodes: 3 })
 async function startAt(node: string): Promise<URL> {
   const running = startCommand(['console', '--port', '0', '--address', node], cluster.variables)
   onTestFinished(() => void running.child.kill('SIGKILL'))
-  await running.said('Open this address')
-  return new URL(await expect.poll(running.stdout).toMatch(/\n/).then(running.stdout))
+  await running.said('/\n')
+  return new URL(running.stdout().trim())
 }
 
 async function open(address: URL) {

@@ -157,7 +157,9 @@ async function readConsole(address: string, { waiters }: Crowd): Promise<Use> {
     for (let tries = 0; !answer.includes(wanted); tries += 1) {
       if (tries === 300) throw new Error(`the page did not get its ${path}: ${answer.slice(-200)}`)
       if (tries > 0) await new Promise((resolve) => setTimeout(resolve, 100))
-      answer = await (await fetch(served.address + path)).text()
+      // On a busy machine, an idle connection may time out just as it is used again.
+      const response = await fetch(served.address + path, { headers: { connection: 'close' } })
+      answer = await response.text()
     }
     printed += Buffer.byteLength(answer)
   }

@@ -51,7 +51,7 @@ test.concurrent('a node reports that it is full', { timeout: 40_000 }, async ({ 
   await expect.poll(faultsAt(node), within15s).toBe('')
 })
 
-test('the others report a member that cannot use the store', { timeout: 60_000 }, async () => {
+test('the others report a member that cannot use the store', { timeout: 90_000 }, async () => {
   await using data = await folder()
   const path = join(data.path, 'locks.db')
   let isCut = false
@@ -65,6 +65,7 @@ test('the others report a member that cannot use the store', { timeout: 60_000 }
     },
   })
   await using n1 = await createNode({ ...options, store: sqlite(path) })
+  await expect.poll(async () => (await n1.status()).state, { timeout: 30_000 }).toBe('member')
   await using n2 = await createNode({ ...options, name: 'n2', store: sqlite(path) })
   await using n3 = await createNode({ ...options, name: 'n3', store })
   for (const node of [n1, n2, n3])

@@ -22,7 +22,8 @@ test('the history keeps 15 minutes, marks a gap, and tells a page only what is n
 test('the console takes samples before a page asks', async () => {
   await using served = await serve()
   const status = vi.spyOn(served.cluster, 'status')
-  await expect.poll(() => status.mock.settledResults.length).toBeGreaterThan(2)
+  // Each turn asks twice: for the count of held locks, and for the sample.
+  await expect.poll(() => status.mock.settledResults.length).toBeGreaterThan(5)
   const { history } = await (await fetch(`${served.address}state`)).json()
   expect(history.filter(({ grantsPerSecond }) => grantsPerSecond !== null)[1]).toBeDefined()
 })

@@ -8,9 +8,9 @@ import { type Change, compareCheckouts, hasTarget, lineOfChange } from './compar
 import { measureNames, nameTable } from './measure/names.ts'
 import { measureRanges, rangeTable } from './measure/ranges.ts'
 import type { Row } from './measure/row.ts'
-import { measureTools, toolTable } from './measure/tools.ts'
 import { groups, rows } from './rows/index.ts'
 import { machineTable, measureMachine, measureStages, stageTable } from './stages.ts'
+import { measureTools, toolTable } from './tools.ts'
 import { updatePages } from './update-pages.ts'
 import { lineOf, measureRow, type Verdict, verdictMarkdown } from './verdict.ts'
 

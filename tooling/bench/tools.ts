@@ -7,10 +7,10 @@ import { pipeline, type Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { connect, type Lockspace } from '@holdfast/client'
 import { startConsole } from '@holdfast/console'
-import { type BenchChild, startChild } from '../sides/start-child.ts'
-import { CLIENT_TOKEN } from '../sides/tokens.ts'
-import { ROOT } from './root.ts'
-import { tableOf } from './table.ts'
+import { ROOT } from './measure/root.ts'
+import { tableOf } from './measure/table.ts'
+import { type BenchChild, startChild } from './sides/start-child.ts'
+import { CLIENT_TOKEN } from './sides/tokens.ts'
 
 export interface ToolCost {
   readonly crowd: string

@@ -1,10 +1,10 @@
 // @module-tag slow
 import { expect, test } from 'vitest'
 import { runSeed } from '../src/run/run-seed.ts'
+import { storeMinority } from '../src/schedules/sessions/store-minority.ts'
 import { storeCopies } from '../src/schedules/store/store-copies.ts'
 import { storeDeaths } from '../src/schedules/store/store-deaths.ts'
 import { storeFailovers } from '../src/schedules/store/store-failovers.ts'
-import { storeMinority } from '../src/schedules/store/store-minority.ts'
 import { storeRaces } from '../src/schedules/store/store-races.ts'
 
 // These rules are about the powers of nodes, so the worlds need no clients.

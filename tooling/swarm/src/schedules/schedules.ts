@@ -87,6 +87,7 @@ import {
   writesWhileSaving,
 } from './sessions/restarts-alone.ts'
 import { sleepyClients } from './sessions/sleepy-clients.ts'
+import { storeMinority } from './sessions/store-minority.ts'
 import { timeoutBounds } from './sessions/timeout-bounds.ts'
 import { timeoutRaces } from './sessions/timeout-races.ts'
 import { storeCopies } from './store/store-copies.ts'
@@ -95,7 +96,6 @@ import { formerMemberDowntime } from './store/store-downtime.ts'
 import { earlyLeavers } from './store/store-early-leavers.ts'
 import { storeFailovers } from './store/store-failovers.ts'
 import { formerMembers } from './store/store-former-members.ts'
-import { storeMinority } from './store/store-minority.ts'
 import { storeRaces } from './store/store-races.ts'
 import { registerFaults } from './store/store-register.ts'
 import {

@@ -4,10 +4,10 @@ import { exitProcess } from '../../faults/store-faults.ts'
 import { Holder } from '../script/holder.ts'
 import type { Schedule } from '../script/schedule.ts'
 import { epochOf, hasMember, type Stage } from '../script/stage.ts'
-import { type Cluster, OUTAGE_MS, ratesOf, withDefaultTiming } from '../sessions/timeout-bounds.ts'
-import { cutOff } from './store-deaths.ts'
-import { cutFromStore } from './store-failovers.ts'
-import { expectNoStop, stagedOnStore } from './store-worlds.ts'
+import { cutOff } from '../store/store-deaths.ts'
+import { cutFromStore } from '../store/store-failovers.ts'
+import { expectNoStop, stagedOnStore } from '../store/store-worlds.ts'
+import { type Cluster, OUTAGE_MS, ratesOf, withDefaultTiming } from './timeout-bounds.ts'
 
 const TAKEOVER_MS = 15_000
 

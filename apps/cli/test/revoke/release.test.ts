@@ -43,7 +43,9 @@ async function releaseBeside(
   }
   setTimeout(() => locks.shift(), blockMs)
   const flags = { names: ['payroll'], space: 'default', force: true, yes: true, reason: 'it hangs' }
-  const terminal = { tell: note } as unknown as Terminal
+  const terminal = {
+    tell: (lines: string | string[]) => note([lines].flat().join('\n')),
+  } as unknown as Terminal
   const code = release(cluster as unknown as Cluster, flags, terminal)
   await vi.advanceTimersByTimeAsync(31_000)
   return { code: await code, steps: steps.slice(1) }

@@ -366,7 +366,8 @@ class Acquisition extends WaitingCall<Lock> {
     const { outcome } = completion
     if (outcome === 'denied' && this.#kind === 'adopt')
       this.fail(new LockDeniedError(lock.subject(), 'each orphan of that name has another mode'))
-    else if (outcome === 'denied' || outcome === 'timed-out') this.#onBlocked(lock, outcome === 'denied' && (this.#options.noQueue || !this.isOneAttempt))
+    else if (outcome === 'denied' || outcome === 'timed-out')
+      this.#onBlocked(lock, outcome === 'denied' && (this.#options.noQueue || !this.isOneAttempt))
     else
       this.failAtCaller(outcomeError.bind(undefined, lock.subject(), completion, lock.home.ended))
   }

@@ -4,10 +4,12 @@ import {
   type Cluster,
   type ConvertOptions,
   type Lock,
+  LockDeniedError,
   LockInDoubtError,
-  LockDeniedError, LockLostError, LockTimeoutError,
+  LockLostError,
   type LockMode,
   type Lockspace,
+  LockTimeoutError,
 } from '@holdfast/client'
 import { leaderElection, requestAll, semaphore } from '@holdfast/client/recipes'
 import { webLocks } from '@holdfast/client/web-locks'
@@ -400,7 +402,9 @@ const loner: Job = async ({ cluster, checker, process, random }) => {
     .lockspace('recipes')
     .request(name, limit, () => undefined)
     .catch((error: unknown) => {
-      const isBusy = LockTimeoutError.is(error) ? error.reason === 'busy' : LockDeniedError.is(error)
+      const isBusy = LockTimeoutError.is(error)
+        ? error.reason === 'busy'
+        : LockDeniedError.is(error)
       if (!isBusy) throw error
       checker.assertExcused(process, `found ${name} busy`, error, { since })
     })

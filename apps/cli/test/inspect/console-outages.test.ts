@@ -2,10 +2,11 @@
 /** The command `holdfast console` in Chromium, on nodes that are processes. */
 import { connect } from '@holdfast/client'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
-import { startPlayCluster } from '../../cli/test/support/play-cluster.ts'
-import { startCommand } from '../../cli/test/support/running.ts'
-import { Tunnel } from '../../cli/test/support/tunnel.ts'
-import { browserPath, launch } from './browser.ts'
+// @boundaries-ignore Both packages start Chromium in the same way.
+import { browserPath, launch } from '../../../console/test/browser.ts'
+import { startPlayCluster } from '../support/play-cluster.ts'
+import { startCommand } from '../support/running.ts'
+import { Tunnel } from '../support/tunnel.ts'
 
 const inChromium = test.skipIf(browserPath === undefined)
 const browser = browserPath === undefined ? undefined : await launch()

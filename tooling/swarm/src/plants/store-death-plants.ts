@@ -29,6 +29,15 @@ export const storeDeathPlants: readonly Bug[] = [
     schedule: 'all-declared-dead',
   },
   {
+    name: 'declaration-ends-sessions',
+    seed: 3,
+    file: `${folder}/by-store/dead-processes.ts`,
+    find: ' + leaseWaitMs(view) + clientsMs',
+    replace: ' - 1e6',
+    note: 'nobody waits for the clients of members that were declared dead',
+    schedule: 'all-declared-dead',
+  },
+  {
     name: 'exit-goes-on',
     file: `${folder}/by-store/dead-processes.ts`,
     find: "halt(state, 'the process exits')",

@@ -2,6 +2,7 @@
 import { deathOf, evictionOf } from '@holdfast/membership/internal'
 import type { WorldNode } from '../../base/world-node.ts'
 import { exitProcess, killAll } from '../../faults/store-faults.ts'
+import { Holder } from '../script/holder.ts'
 import type { Schedule } from '../script/schedule.ts'
 import { epochOf, isActiveWithout, type Stage } from '../script/stage.ts'
 import { cutFromStore, once, partition } from './store-failovers.ts'
@@ -322,14 +323,18 @@ const allDeclaredDead = once(
     const { world, random, promiseMs } = stage
     const { store } = world
     const [nodes, backup] = [stage.others(), store.record]
+    const holder = new Holder(stage, stage.node('n1'), 'declared')
     stage.after(promiseMs, () => {
       const dead = killAll(nodes)
+      // It finds no node any more, and uses its locks until its lease expires.
+      holder.nodes = []
       if (world.options.seed % 2 === 0) store.promote(backup)
       const { record } = store
       const declareMs = random.pick([0, 0.5 * promiseMs])
       stage.after(declareMs, () => store.declareDead(dead, true))
       stage.after(1, () => {
         for (const node of nodes) node.start()
+        new Holder(stage, stage.node('n2'), 'declared').nodes = nodes
         expectTakeover(stage, OUTAGE - 0.5)
       })
       stage.after((OUTAGE + 1) * promiseMs, () =>

@@ -41,6 +41,8 @@ export function makeCall(session: Session, recipes: RecipeCalls, open: OpenCall,
   // The recipes number their locks by the same counter.
   if (lock.first === open) lock.number = number
   const call = lockCallOf(open, lock, number)
+  // A try has no timeout here, so it can wait for slow answers.
+  const judgeMs = 'noQueue' in call && call.noQueue ? Infinity : 0
   const isLatest = (): boolean => attempts.get(lock) === attempt && session.ended === undefined
   const onCompleted = async (result: CallResult): Promise<void> => {
     const isBlocked = result.outcome === 'denied' || result.outcome === 'timed-out'
@@ -48,7 +50,7 @@ export function makeCall(session: Session, recipes: RecipeCalls, open: OpenCall,
     attempt.result = result
     const { mode, range, anyOrder, noQueue } = call
     const blocked = { session, resource: pathOf(lock), mode, range, anyOrder, own: lock.number }
-    const { reason: code, detail: reason } = await judge(blocked, !noQueue)
+    const { reason: code, detail: reason } = await judge(blocked, !noQueue, judgeMs)
     const isAgain = noQueue && code === 'unavailable'
     if (!noQueue || isAgain) attempt.result = { ...result, outcome: 'timed-out', code, reason }
     if (isAgain) await delay(RETRY_MS)

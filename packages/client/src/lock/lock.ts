@@ -198,7 +198,11 @@ export class GrantedLock implements Lock {
     const { range = this.range, noQueue } = options
     const timeLeft = deadline(options)
     const blocked = { session, resource, mode, range, own, owner }
-    const { reason, detail } = await judge(blocked)
+    const { reason, detail } = await judge(
+      blocked,
+      true,
+      noQueue ? (options.timeoutMs ?? Infinity) : 0,
+    )
     if (noQueue && reason === 'busy') throw new LockDeniedError(blocked, busyReason(detail))
     if (!noQueue || (timeLeft().timeoutMs ?? Infinity) <= TIME_IS_UP)
       throw new LockTimeoutError(blocked, detail, reason)

@@ -26,7 +26,7 @@ export interface AcquireOptions extends CommonOptions {
   readonly signal?: AbortSignal
   /**
    * How long the call may wait, in ms. Then it rejects with `LockTimeoutError`. While no node can grant, that comes
-   * up to 250 ms later. Finding the reason may take 250 ms more, or longer behind slow links. With `noQueue` the
+   * up to 250 ms later. Finding the reason may take 250 ms more. With `noQueue` the
    * call waits only while the cluster cannot tell whether the lock is busy.
    * With 0 or less it makes one attempt, which may take a second.
    */

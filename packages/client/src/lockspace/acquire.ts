@@ -378,7 +378,8 @@ class Acquisition extends WaitingCall<Lock> {
     // Neither the timeout nor the signal may replace this outcome.
     this.resolve = undefined
     this.manager.watcher.remove(this)
-    void judge(blocked, !(noQueue && WITHOUT_HOLDER in this.#options)).then(
+    const leftMs = deadline - timeoutClock.now()
+    void judge(blocked, !(noQueue && WITHOUT_HOLDER in this.#options), leftMs).then(
       ({ reason, detail }) => {
         this.resolve = resolve
         if (noQueue && reason === 'busy')

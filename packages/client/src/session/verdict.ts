@@ -2,7 +2,8 @@
  * Tells a busy lock from an unavailable cluster, after a master has denied a call or let it time out.
  *
  * Invariant: the master's word alone proves nothing, because it counts the locks of a dead node until the recovery. So
- * *busy* needs a later answer from the node of a holder in the way, or from all members of a recovered cluster.
+ * *busy* needs a later answer from the node of a holder in the way, or from all members of a recovered cluster. Only
+ * slow links are an exception.
  */
 import type { Millis } from '@holdfast/primitives'
 import { describeAwaited, type LockReport, type NodeStatus } from '@holdfast/session/internal'
@@ -33,11 +34,27 @@ export interface Verdict {
   readonly detail: string | undefined
 }
 
-/** Never rejects. One answer may end a whole burst, so each verdict waits for its turn. */
-export async function judge(blocked: BlockedCall, namesHolder = true): Promise<Verdict> {
-  const verdict = await findVerdict(blocked, namesHolder)
-  await new Promise((begin) => blocked.session.host.note({ begin }, 'ending'))
-  return verdict
+/**
+ * Never rejects. Takes at most `ANSWER_MS`, or the time that the call has left. One answer may end a whole burst, so each
+ * verdict waits for its turn.
+ */
+export async function judge(
+  blocked: BlockedCall,
+  namesHolder = true,
+  leftMs = 0,
+): Promise<Verdict> {
+  const { session } = blocked
+  const limitMs = Math.min(Math.max(ANSWER_MS, leftMs), 4 * SLOW_MS_MAX)
+  const verdict = await within(limitMs, findVerdict(blocked, namesHolder))
+  await new Promise((begin) => session.host.note({ begin }, 'ending'))
+  return verdict ?? verdictWithoutAnswer(session)
+}
+
+/** Behind slow links no answer can be in time. So the master's word must do there, unless the node knows of trouble. */
+function verdictWithoutAnswer(session: Session): Verdict {
+  const isSlow = answerMsOf(session) > ANSWER_MS
+  if (isSlow && session.grantsNow()) return { reason: 'busy', detail: undefined }
+  return { reason: 'unavailable', detail: SILENT }
 }
 
 async function findVerdict(blocked: BlockedCall, namesHolder: boolean): Promise<Verdict> {
@@ -75,8 +92,12 @@ async function locksInTheWay(blocked: BlockedCall): Promise<readonly LockReport[
   return list?.items ?? []
 }
 
-/** How long all members took to answer each session last. Behind slow links no verdict would be `busy` without it. */
+/** How long all members took to answer each session last. Behind slow links no try would ever end without it. */
 const tookMs = new WeakMap<Session, Millis>()
+
+function answerMsOf(session: Session): Millis {
+  return Math.max(ANSWER_MS, 2 * (tookMs.get(session) ?? 0))
+}
 
 /** True when all members answer and no recovery is under way. Otherwise says what is wrong. */
 async function askMembers(session: Session): Promise<true | string> {
@@ -102,19 +123,20 @@ function shared<Result>(session: Session, key: string, ask: () => Promise<Result
   const open = pendingQueries.get(session) ?? new Map<string, Promise<unknown>>()
   pendingQueries.set(session, open)
   if (!open.has(key) && (open.size < QUERIES_MAX || key === 'members')) {
-    const { promise, resolve } = Promise.withResolvers<Result | undefined>()
-    const limitMs = Math.max(ANSWER_MS, 2 * (tookMs.get(session) ?? 0))
-    // After a stall of this program, the answer may lie unread when the timer fires.
-    const timer = setTimeout(() => setImmediate(() => resolve(undefined)), limitMs)
-    const end = (answer?: Result): void => {
-      clearTimeout(timer)
-      open.delete(key)
-      resolve(answer)
-    }
-    open.set(key, promise)
-    ask().then(end, () => end())
+    const answer = ask()
+      .catch(() => undefined)
+      .finally(() => open.delete(key))
+    open.set(key, within(answerMsOf(session), answer))
   }
   return open.get(key) as Promise<Result | undefined> | undefined
+}
+
+/** `undefined` if the answer is late. */
+function within<Result>(limitMs: Millis, answer: Promise<Result>): Promise<Result | undefined> {
+  const late = Promise.withResolvers<undefined>()
+  // After a stall of this program, the answer may lie unread when the timer fires.
+  const timer = setTimeout(() => setImmediate(() => late.resolve(undefined)), limitMs)
+  return Promise.race([answer, late.promise]).finally(() => clearTimeout(timer))
 }
 
 /** Why the cluster cannot grant some names, if the status shows that. */

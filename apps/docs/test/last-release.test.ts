@@ -28,6 +28,8 @@ function mixWithToday(): void {
     '{packages,apps,tooling}/*/{src,node_modules,package.json}',
     // This stands in for a node.
     'packages/client/test/support/engine-node.ts',
+    // This knows which parts of the output mean nothing.
+    'apps/docs/test/tutorial/values.ts',
   ]
   for (const path of fs.globSync(ofToday, { cwd: ROOT })) {
     if (!fs.existsSync(join(cwd, path, '..'))) continue

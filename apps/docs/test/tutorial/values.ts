@@ -30,13 +30,14 @@ export function withoutValues(text: string): string {
   return text.replace(VALUE, '<value>')
 }
 
-/** Leaves out what differs from run to run and means nothing: times, host, views, which node is chosen, where lines wrap. */
+/** Leaves out what differs from run to run and means nothing: times, host, views, lock numbers, which node is chosen, where lines wrap. */
 export function withoutChance(text: string): string {
   return text
     .replace(/\s+/g, ' ')
     .replace(/\b\d\d:\d\d:\d\d\b|\b[\d.]+ (?:ms|s|min)\b/g, '<time>')
     .replace(/ on \S+ \(pid /g, ' on <host> (pid ')
     .replace(/\bview \d+/g, 'view <number>')
+    .replace(/#\d+ at\b/g, '#<number> at')
     .replace(/\bas n\d knows/g, 'as <node> knows')
     .replace(/\b(at|is) n[23]\b/g, '$1 <n2 or n3>')
     .trim()

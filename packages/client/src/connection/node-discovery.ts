@@ -26,6 +26,8 @@ export interface OtherNodes {
    * with `isForLocks`, the default, it warns when there is no other node.
    */
   learn(status: NodeStatus, signal: AbortSignal, isForLocks?: boolean): Promise<void>
+  /** The program locks, so it gets that warning from now on. */
+  noteLocks(): void
   isOutdatedBy(status: NodeStatus): boolean
 }
 
@@ -61,6 +63,10 @@ export function createOtherNodes(given: string, options: DialOptions): Discovery
   }
   return {
     tokens,
+    noteLocks() {
+      hasLocks = true
+      warnIfAlone()
+    },
     isOutdatedBy: ({ epoch }) => lastStatus !== undefined && epoch > lastStatus.epoch,
     async learn(status, signal, isForLocks = true) {
       hasLocks ||= isForLocks

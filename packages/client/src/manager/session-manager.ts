@@ -405,6 +405,8 @@ export class SessionManager implements SessionHost {
     const { others } = this.#options
     if (others === undefined || !this.reconnect || this.#closing.signal.aborted)
       return Promise.resolve()
+    // The first lock asks again only if no other node was found: the cluster may have been forming.
+    if (isForLocks && others.tokens.size > 0) return Promise.resolve(others.noteLocks())
     clearTimeout(this.#learnTimer)
     this.#learnTimer = setTimeout(() => this.present && this.learn(this.present), LEARN_MS).unref()
     // If the session ends first, the next one asks again.

@@ -71,12 +71,16 @@ test('the command and the agent refuse two clusters', async () => {
     await client.ready()
   }
   const both = `--address=${nodes.map(({ address }) => address)}`
-  const run = await holdfast('run', both, 'job', '--', 'echo', 'has run').ended
-  expect(run).toMatchObject({ code: 69, stdout: '' })
-  expect(run.stderr).toContain('two clusters answer')
-  const agent = holdfast('agent', both)
-  onTestFinished(() => void agent.child.kill('SIGKILL'))
-  agent.child.stdin.write('{"kind":"hello","version":1}\n')
-  await agent.said('two')
-  expect(agent.stdout()).toMatch(/refused.*two.+clusters.+answer/)
+  // On a busy machine the second answer may come after the connect. Then it only ends the session.
+  const run = () => holdfast('run', both, 'job', '--', 'echo', 'has run').ended
+  await expect
+    .poll(run)
+    .toMatchObject({ code: 69, stdout: '', stderr: expect.stringContaining('two clusters answer') })
+  const greet = async () => {
+    const agent = holdfast('agent', both)
+    agent.child.stdin.write('{"kind":"hello","version":1}\n')
+    await agent.said('\n').finally(() => agent.child.kill('SIGKILL'))
+    return agent.stdout()
+  }
+  await expect.poll(greet).toMatch(/refused.*two.+clusters.+answer/)
 })

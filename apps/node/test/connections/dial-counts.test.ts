@@ -10,6 +10,11 @@ vi.mock('../../../../packages/client/src/connection/first-to-answer.ts', async (
   const { firstToAnswer } = await original()
   return { firstToAnswer: (dials, _, signal) => firstToAnswer(dials, () => 60_000, signal) }
 })
+// The nodes run in this process, and each would dial its own listener.
+vi.mock('../../src/host/self-check.ts', async (original) => ({
+  ...(await original()),
+  checkSelf: () => () => undefined,
+}))
 
 useNodes()
 

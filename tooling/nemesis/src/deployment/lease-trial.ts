@@ -18,7 +18,8 @@ type Fault = (remove: Remove, apiServer: ApiServer) => Promise<void>
 
 /** The times are from the start of the fault until the next leader begins. */
 interface Failover {
-  readonly holdfastMs: number
+  /** Absent if the leader has stayed. */
+  readonly holdfastMs: number | undefined
   readonly leaseMs: number
   readonly violations: readonly string[]
 }
@@ -38,7 +39,8 @@ const FAULTS: Readonly<Record<string, Fault>> = {
 
 const lineOf = (name: string, ...cells: readonly string[]): string =>
   name.padEnd(16) + cells.map((cell) => cell.padStart(10)).join('')
-const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`
+const seconds = (ms?: number): string =>
+  ms === undefined ? 'stays' : `${(ms / 1_000).toFixed(1)} s`
 
 /** Prints each failover as it ends. Resolves with true when no checker objects. */
 export async function tryLease(root: string, { rounds = 3, json }: Arguments): Promise<boolean> {
@@ -66,7 +68,9 @@ async function play(site: Site, name: string, fault: Fault, offsetMs: number): P
   const { apiServer } = site
   assert(apiServer)
   const [pods, electors] = [await site.deploy(name), new Electors(apiServer, name)]
+  let isLeaderGone = false
   const remove: Remove = (count, signal) => {
+    isLeaderGone = true
     electors.remove(count, signal)
     return pods.remove(count, signal)
   }
@@ -78,6 +82,8 @@ async function play(site: Site, name: string, fault: Fault, offsetMs: number): P
   await delay(RENEWAL_MS + offsetMs)
   const from = now()
   await fault(remove, apiServer)
+  // An outage of the store that is shorter than the outage time costs Holdfast no term.
+  const mustStay = !isLeaderGone
   await waitUntil('the Lease has its next holder', () => electors.electedAt[1])
   await pods.awaitGrants()
   await delay(1_000)
@@ -85,9 +91,10 @@ async function play(site: Site, name: string, fault: Fault, offsetMs: number): P
 
   const history = readHistory(join(VOLUME, name))
   const next = heldUsesByName(readUses(history)).get('leader')?.[1]
-  const holdfastMs = Math.round(Number(next?.heldFrom) - from)
+  const holdfastMs = next && Math.round(next.heldFrom - from)
   const leaseMs = Math.round(Number(electors.electedAt[1]) - from)
   const violations = [oneHolder, tokensRise].flatMap((one) => one.check(history)[0]?.what ?? [])
-  if (!(holdfastMs > 0 && leaseMs > 0)) violations.push('the fault did not end the first terms')
+  const isAsExpected = mustStay ? next === undefined : Number(holdfastMs) > 0
+  if (!(isAsExpected && leaseMs > 0)) violations.push('a term did not end or last as it must')
   return { holdfastMs, leaseMs, violations }
 }

@@ -26,6 +26,8 @@ from contextlib import contextmanager
 
 COMMAND = [shutil.which("holdfast") or "holdfast"]
 MODES = ("NL", "CR", "CW", "PR", "PW", "EX")
+# The time for the shell to start, in seconds. Its own timeout does not count in an outage.
+_SLACK = 5
 
 
 class LockError(Exception):
@@ -34,6 +36,14 @@ class LockError(Exception):
 
 class LockBusy(LockError):
     """Another program had the lock until the time was up."""
+
+    reason = "busy"
+
+
+class LockUnavailable(LockBusy):
+    """The cluster could not answer until the time was up. The lock may be free."""
+
+    reason = "unavailable"
 
 
 class LockLost(LockError):
@@ -49,6 +59,7 @@ class Held:
         self.lost = threading.Event()
         self._answers = queue.SimpleQueue()
         self._open_calls = 0
+        self._is_abandoned = False
 
     def check(self):
         if self.lost.is_set():
@@ -62,10 +73,14 @@ def lock(name, *, mode="EX", space="default", timeout=None, label=None):
     shell, held = _present_shell(), Held(name)
     with shell.slot(held) as slot:
         shell.send(slot, request)
-        answer = shell.answer(held)
+        answer = shell.answer(held, None if timeout is None else float(timeout) + _SLACK)
         outcome = answer["outcome"]
-        if outcome in ("denied", "timed-out"):
+        is_blocked = outcome in ("denied", "timed-out")
+        if is_blocked and shell.hears_all():
             raise LockBusy(f"another program has the lock {name!r}")
+        if is_blocked or outcome == "late":
+            held._is_abandoned = True
+            raise LockUnavailable(f"the lock {name!r} is unavailable: see `holdfast status`")
         if outcome != "granted":
             raise LockError(f"the lock {name!r} was not granted: {answer.get('reason', outcome)}")
         held.token = int(answer["token"]) if "token" in answer else None
@@ -102,6 +117,8 @@ class _Shell:
         self._slots = {}
         self._guard = threading.Lock()
         self._writing = threading.Lock()
+        self._asking = threading.Lock()
+        self._reports = queue.SimpleQueue()
         # In a session of its own, Ctrl-C does not take the locks from a block that still cleans up.
         self._process = subprocess.Popen(
             [*COMMAND, "shell", "--json"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True
@@ -125,6 +142,8 @@ class _Shell:
 
     def _free(self, slot, held):
         self.send(slot, {"do": "unlock"})
+        if held._is_abandoned:
+            return
         while held._open_calls > 0 and self.end is None:
             self.answer(held)
         with self._guard:
@@ -132,17 +151,34 @@ class _Shell:
 
     def send(self, slot, call):
         self._slots[slot]._open_calls += 1
+        self._write({**call, "lock": slot})
+
+    def _write(self, line):
         try:
             with self._writing:
-                self._process.stdin.write(json.dumps({**call, "lock": slot}).encode() + b"\n")
+                self._process.stdin.write(json.dumps(line).encode() + b"\n")
                 self._process.stdin.flush()
         except (OSError, ValueError):
             pass  # The shell has ended, which `_listen` reports.
 
-    def answer(self, held):
-        answer = held._answers.get()
+    def answer(self, held, timeout=None):
+        try:
+            answer = held._answers.get(timeout=timeout)
+        except queue.Empty:
+            return {"outcome": "late"}
         held._open_calls -= 1
         return answer
+
+    def hears_all(self):
+        """A node counts the locks of a dead one until the recovery. So a lock is busy only if all answer."""
+        with self._asking:
+            self._reports = reports = queue.SimpleQueue()
+            self._write({"do": "query", "what": "status", "scope": "cluster"})
+            try:
+                status = reports.get(timeout=1)["status"]
+            except queue.Empty:
+                return False
+        return status["active"] and all("counts" in m or m["node"] == status["node"] for m in status["members"])
 
     def _listen(self):
         reason = "the command `holdfast shell` has ended"
@@ -151,6 +187,8 @@ class _Shell:
             if event.get("event") == "fault" or event.get("outcome") == "closed":
                 reason = event.get("message") or event.get("detail") or event["reason"]
                 break
+            if "report" in event:
+                self._reports.put(event["report"])
             held = self._slots.get(event.get("of"))
             if held is not None and event["outcome"] == "lost":
                 held.lost.set()

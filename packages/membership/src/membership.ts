@@ -31,7 +31,7 @@ import type { MembershipInput } from './model/inputs.ts'
 import type { MembershipOptions } from './model/options.ts'
 import type { MembershipOutput } from './model/outputs.ts'
 import type { MembershipTiming } from './model/timing.ts'
-import type { View } from './model/view.ts'
+import type { View, ViewMember } from './model/view.ts'
 import { onFenced, tryActivate } from './rules/activation.ts'
 import { forwardCommands, onAdminCommand } from './rules/admin-commands.ts'
 import { dropStaleJoins, onReached, requestJoin } from './rules/admission.ts'
@@ -75,6 +75,8 @@ export interface Membership extends Machine<MembershipInput, MembershipOutput> {
   mayTakeOver(now: Instant): boolean
   /** How long `mayContinue` stays true without further messages; 0 when it is false. */
   leaseRemaining(now: Instant): Millis
+  /** False once a member has missed two heartbeats, which is well before it can be evicted. */
+  hearsAll(now: Instant): boolean
   /** Which votes are there, which are missing, and how many are needed. */
   explainQuorum(): QuorumReport
   /** The members as this node sees them. */
@@ -155,6 +157,13 @@ class MembershipMachine implements Membership {
 
   leaseRemaining(now: Instant): Millis {
     return this.mayContinue(now) ? (this.#state?.lease.until ?? now) - now : 0
+  }
+
+  hearsAll(now: Instant): boolean {
+    const [members, limitMs] = [this.#state?.members, 2 * this.timing.heartbeatMs]
+    const isHeard = ({ node }: ViewMember): boolean =>
+      !members?.isSuspect(node) && (members?.silentMs(node, now) ?? 0) <= limitMs
+    return this.view?.members.every(isHeard) ?? false
   }
 
   explainQuorum(): QuorumReport {

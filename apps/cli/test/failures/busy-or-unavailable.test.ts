@@ -31,6 +31,30 @@ def tried():
     except LockUnavailable: return "unavailable"
 for line in sys.stdin:
     print(word(lock("held", timeout=0.3)), tried(), word(semaphore("pool", 2, timeout=0.3)), line, end="")`
+const COPIED = `
+import sys
+from holdfast import LockBusy, lock
+def word(timeout):
+    try:
+        with lock("held", timeout=timeout): return "granted"
+    except LockBusy as error: return error.reason
+for line in sys.stdin: print(word(0.3), word(0), word(0.001), line, end="")`
+const JAVA = `
+import java.time.Duration;
+import java.util.concurrent.TimeoutException;
+class Main {
+  public static void main(String[] all) throws Exception {
+    var client = Holdfast.connect("java");
+    for (var lines = new java.util.Scanner(System.in); lines.hasNextLine(); ) {
+      String round = lines.nextLine();
+      for (int ms : new int[] {300, 0, 50}) {
+        try { client.lock("held", Holdfast.Mode.EX, Duration.ofMillis(ms)); }
+        catch (TimeoutException e) { System.out.print(e instanceof Holdfast.Busy ? "busy " : "unavailable "); }
+      }
+      System.out.println(round);
+    }
+  }
+}`
 const GO = `package main
 
 import ("bufio"; "context"; "errors"; "fmt"; "os"; "time"; "holdfast")
@@ -67,7 +91,17 @@ function startOthers(cluster: PlayCluster): readonly Running[] {
   const env = [`PATH=${cwd}:${process.env['PATH']}`, `HOLDFAST_ADDRESS=${cluster.addressOf('n1')}`]
   const programs: string[][] = []
   const python = [`PYTHONPATH=${pathOf('packages/client-python/src')}`, 'python3', '-Buc', PYTHON]
-  if (!lacks('python3')) programs.push(python)
+  const copied = [`PYTHONPATH=${pathOf('apps/cli/examples')}`, 'python3', '-Buc', COPIED]
+  if (!lacks('python3')) programs.push(python, copied)
+  if (!lacks('javac')) {
+    writeFileSync(join(cwd, 'Main.java'), JAVA)
+    execFileSync(
+      'javac',
+      ['-sourcepath', pathOf('apps/docs/examples/java'), '-d', '.', 'Main.java'],
+      { cwd },
+    )
+    programs.push(['java', '-cp', cwd, 'Main'])
+  }
   if (!lacks('go')) {
     writeFileSync(join(cwd, 'main.go'), GO)
     const build = `go mod init t; go mod edit -require=holdfast@v0.0.0 -replace=holdfast="$0"; go build`
@@ -116,7 +150,7 @@ function wordOf(call: Promise<unknown>): Promise<string> {
   )
 }
 
-test('in Node.js, the command, and Python and Go if they are installed', async () => {
+test('in Node.js, the command, and Python, Go and Java if they are installed', async () => {
   // The slow timing keeps the dead node in the view, so that the master still counts its locks.
   await using cluster = await launchPlayCluster({ nodes: 3, timing: 'wan' })
   const others = startOthers(cluster)
@@ -145,6 +179,16 @@ test('in Node.js, the command, and Python and Go if they are installed', async (
   const words = await askAll('dead').finally(() => cluster.endNode('n3', 'SIGKILL'))
   expect(words).toEqual(Array(count).fill('unavailable'))
   expect((await space.tryAcquire('held'))?.held).toBe(true)
+})
+
+test('`canGrant` is false before a dead node is evicted', async () => {
+  await using cluster = await launchPlayCluster({ nodes: 3, timing: 'wan' })
+  await using asker = await cluster.connect(0, { direct: false })
+  await expect.poll(() => asker.canGrant, { timeout: 20_000 }).toBe(true)
+  await cluster.endNode('n3', 'SIGKILL')
+  await expect.poll(() => asker.canGrant, { timeout: 20_000 }).toBe(false)
+  expect((await asker.status()).members.map(({ node }) => node)).toContain('n3')
+  await expect.poll(() => asker.canGrant, { timeout: 40_000 }).toBe(true)
 })
 
 const REPLICA = `

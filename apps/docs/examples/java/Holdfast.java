@@ -19,6 +19,15 @@ public final class Holdfast implements AutoCloseable {
   /** The modes of a lock. Readers take PR, and a writer takes EX. */
   public enum Mode { NL, CR, CW, PR, PW, EX }
 
+  /** A holder was in the way. Any other TimeoutException means that the cluster is unavailable. */
+  public static final class Busy extends TimeoutException {
+    private static final long serialVersionUID = 1;
+
+    private Busy(String why) {
+      super(why);
+    }
+  }
+
   private static final long ORIGIN = System.nanoTime();
   private final Link link = new Link();
   private final CompletableFuture<Void> greeted = new CompletableFuture<>();
@@ -55,9 +64,10 @@ public final class Holdfast implements AutoCloseable {
       throws IOException, InterruptedException, TimeoutException {
     // The agent could not tell which call a line of more than 16,384 bytes was.
     if (name.length() > 255) throw new IOException("A lock's name has at most 255 bytes.");
-    Lock lock = request(name, mode);
+    Lock lock = request(name, mode, limit);
     try {
-      await(lock.granted, limit);
+      // The agent's timeout does not count in an outage, and it needs a moment to name the cause.
+      await(lock.granted, limit.plusMillis(500));
       return lock;
     } catch (InterruptedException | TimeoutException error) {
       lock.close();
@@ -112,12 +122,13 @@ public final class Holdfast implements AutoCloseable {
     }
   }
 
-  private synchronized Lock request(String name, Mode mode) throws IOException {
+  private synchronized Lock request(String name, Mode mode, Duration limit) throws IOException {
     if (!isOpen()) throw new IOException(ended);
     Lock lock = new Lock();
     locks.put(lock.number, lock);
+    long timeoutMs = Math.max(1, Math.min(limit.toMillis(), Integer.MAX_VALUE));
     call(Map.of("kind", "request", "call", lock.number, "lock", lock.number,
-        "name", name, "mode", mode.name(), "alone", true));
+        "name", name, "mode", mode.name(), "alone", true, "timeoutMs", timeoutMs));
     return lock;
   }
 
@@ -175,7 +186,10 @@ public final class Holdfast implements AutoCloseable {
   private void complete(Map<String, String> line, String why) {
     Lock lock = locks.get(number(line, "call"));
     if (lock == null) return;
-    if (!line.get("outcome").equals("granted")) {
+    if (line.get("outcome").equals("timed-out")) {
+      boolean isBusy = "busy".equals(line.get("code"));
+      lock.granted.completeExceptionally(isBusy ? new Busy(why) : new TimeoutException(why));
+    } else if (!line.get("outcome").equals("granted")) {
       lose(lock.number, why);
     } else if (isLate()) {
       end("The grant came after the deadline. Ask again on a new connection.");
@@ -216,6 +230,7 @@ public final class Holdfast implements AutoCloseable {
     try {
       answer.get(TimeUnit.NANOSECONDS.convert(limit), TimeUnit.NANOSECONDS);
     } catch (ExecutionException error) {
+      if (error.getCause() instanceof TimeoutException late) throw late;
       throw new IOException(error.getCause().getMessage(), error.getCause());
     }
   }

@@ -60,7 +60,7 @@ export interface Cluster extends AsyncDisposable {
   readonly node: NodeName | undefined
   /**
    * True when that node can grant locks, by its last answer. False without a quorum, while it leaves or is late with
-   * its answers, and while the cluster waits out the leases of a dead node. Calls may wait then, and `status` tells why.
+   * its answers, and from a member's second missed heartbeat until its return or the recovery. Calls may wait then, and `status` tells why.
    */
   readonly canGrant: boolean
   /**

@@ -264,7 +264,7 @@ export type SessionEvent =
       readonly offeredMs?: Millis
       /** A human-readable reason why the node's lease is about to expire. */
       readonly threat?: string
-      /** The names of lost nodes are closed until their leases have run out. From version 8 on. */
+      /** A member is silent, or the leases of a lost one have not run out. From version 8 on. */
       readonly isRecovering?: boolean
       /** The user has a newer token than this connection has shown. */
       readonly wantsToken?: boolean

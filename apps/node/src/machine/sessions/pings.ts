@@ -58,9 +58,10 @@ export class Pings {
     return extension.isRegistered ? { ...pong, extendedMs: forMs } : { ...pong, offeredMs: forMs }
   }
 
-  /** True while the names of lost nodes are closed. A member that joins or leaves in order closes none for long. */
+  /** True while the names of silent or lost nodes are closed. A member that joins or leaves in order closes none for long. */
   #isRecovering(now: Instant): boolean {
     const { membership, routes } = this.#context
+    if (membership.view && !membership.hearsAll(now)) return true
     const { epoch = 0, ghosts } = membership.view ?? {}
     if (routes.barrier.hasGraceElapsed && routes.barrier.areAllDone(epoch)) return false
     const isInGrace = !routes.barrier.hasGraceElapsed && membership.mayTakeOver(now)

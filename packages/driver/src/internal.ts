@@ -14,6 +14,7 @@ export {
 } from './client-settings.ts'
 export type { Cancel, ClockReadings } from './clock.ts'
 export type { ClockGuard } from './clock-guard.ts'
+export { caSender, trustCas } from './default-cas.ts'
 export type { Driver } from './drive.ts'
 export type { FileStore, FileStoreOptions, LoadedValue } from './file-store.ts'
 export { type FolderLock, lockFolder } from './folder-lock.ts'

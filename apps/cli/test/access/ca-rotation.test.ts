@@ -2,8 +2,10 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import tls from 'node:tls'
 import { connect } from '@holdfast/client'
-import { createNode } from '@holdfast/node'
+import { createNode, embed } from '@holdfast/node'
+import { sqlite } from '@holdfast/store-sqlite'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { readAccess } from '../../src/access/access.ts'
 import { openCluster } from '../../src/access/open-cluster.ts'
@@ -75,8 +77,41 @@ test.for([
 })
 
 test('a CA file that was never readable is an error', async () => {
-  const tls = { caFile: join(await folderOfTest(), 'ca.crt') }
-  await expect(connect('wss://127.0.0.1:9', { token, tls })).rejects.toThrow(
+  const caFile = join(await folderOfTest(), 'ca.crt')
+  await expect(connect('wss://127.0.0.1:9', { token, tls: { caFile } })).rejects.toThrow(
     /^tls.caFile cannot be read.*ca\.crt/,
   )
+})
+
+/** A certificate that only `tls.setDefaultCACertificates` makes this process trust. */
+async function trustedByDefault(skip) {
+  skip(spawnSync('openssl', ['version']).status !== 0, 'needs openssl')
+  skip(!('setDefaultCACertificates' in tls), 'needs Node.js 22.19')
+  const [pair, before] = [selfSigned(await folderOfTest(), 'own'), tls.getCACertificates()]
+  tls.setDefaultCACertificates([pair.cert])
+  onTestFinished(() => tls.setDefaultCACertificates(before))
+  return pair
+}
+
+test('the keepalive thread trusts the default CAs of the program', async ({ skip }) => {
+  const options = { listen: { port: 0 }, clientToken: token, quickStart: true }
+  const store = sqlite(join(await folderOfTest(), 'holdfast.db'))
+  await using host = await embed({ ...options, store, tls: await trustedByDefault(skip) })
+  await using cluster = await connect(host.embedded.address, { token, sessionTimeoutMs: 0 })
+  const lock = await cluster.lockspace('shop').acquire('order')
+  await new Promise((resolve) => setTimeout(resolve, 500))
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 6_000)
+  await lock.convert('PR')
+  expect(lock.held).toBe(true)
+})
+
+test('the thread of an embedded node trusts them, too', async ({ skip }) => {
+  const file = join(await folderOfTest(), 'holdfast.db')
+  const options = { listen: { port: 0 }, quickStart: true, tls: await trustedByDefault(skip) }
+  const secrets = { peerToken: 'a-token-for-the-peers', clientToken: token }
+  await using one = await embed({ ...options, ...secrets, store: sqlite(file) })
+  await using other = await embed({ ...options, ...secrets, store: sqlite(file) })
+  await one.lockspace('shop').acquire('order')
+  await other.ready()
+  expect(await other.lockspace('shop').tryAcquire('order')).toBeUndefined()
 })

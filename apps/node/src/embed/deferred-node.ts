@@ -9,16 +9,16 @@ import type { NodeOptions } from '../options/options.ts'
 import type { LocalConnectOptions, LocalNode, Node } from '../run/create-node.ts'
 
 export function deferredNode(
-  start: () => Promise<LocalNode>,
+  start: (closed: AbortSignal) => Promise<LocalNode>,
   limits: NodeOptions['clientLimits'],
 ): Node {
   const over = Promise.withResolvers<Awaited<Node['stopped']>>()
   let starting: Promise<LocalNode> | undefined
   let node: LocalNode | undefined
-  let isClosed = false
+  const closing = new AbortController()
   const started = async (): Promise<LocalNode> => {
-    if (isClosed) throw new NodeError('the node has stopped', { code: 'stopped' })
-    starting ??= start().catch((error: unknown) => {
+    closing.signal.throwIfAborted()
+    starting ??= start(closing.signal).catch((error: unknown) => {
       starting = undefined
       throw error
     })
@@ -27,7 +27,7 @@ export function deferredNode(
     return node
   }
   const stop = async (how: (running: Node) => Promise<void>): Promise<void> => {
-    isClosed = true
+    closing.abort(new NodeError('the node has stopped', { code: 'stopped' }))
     await starting?.then(how, () => undefined)
     over.resolve({ why: 'closed', reason: 'closed by this process' })
   }

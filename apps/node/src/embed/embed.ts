@@ -6,6 +6,7 @@ import { plainOptions } from '@holdfast/primitives/internal'
 import type { Store } from '@holdfast/store'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import { createLog } from '../daemon/log.ts'
+import { untilAbort } from '../host/until-abort.ts'
 import { NodeError } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
 import { OF_EMBED } from '../options/option-names.ts'
@@ -57,7 +58,7 @@ export type EmbedOptions = (StoreNodeOptions | NodeOptions) & {
 /** The options of a lazy `embed` that creates even its store at the first call, since a build may lack the URL. */
 export type LazyEmbedOptions = Omit<EmbedOptions & StoreNodeOptions, 'store'> & {
   readonly lazy: true
-  readonly store: () => Store
+  readonly store: () => Store | Promise<Store>
 }
 
 /** A cluster whose node runs in this process. */
@@ -133,8 +134,10 @@ async function nodeFor(
 ): Promise<Node> {
   if (typeof lazy !== 'boolean')
     throw new NodeError('lazy: the value must be true or false', { code: 'bad-options' })
-  const begin = async (): Promise<LocalNode> => {
-    const made = lazy && typeof given.store === 'function' && { store: given.store() }
+  const begin = async (closed?: AbortSignal): Promise<LocalNode> => {
+    const { store } = given
+    const isMade = lazy && typeof store === 'function'
+    const made = isMade && { store: await untilAbort(Promise.resolve(store()), closed) }
     const options = { ...given, ...made, onEvent: given.onEvent ?? troubleLog() }
     // Each replica would be a cluster of its own, and grant the same locks.
     if (options.store === undefined && !options.peers?.length) {

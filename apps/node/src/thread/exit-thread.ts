@@ -3,6 +3,7 @@
  * process exits, so a thread is started for this one write.
  */
 import { MessageChannel } from 'node:worker_threads'
+import { caSender } from '@holdfast/driver/internal'
 import type { Store } from '@holdfast/store'
 import { portableOf } from '@holdfast/store/internal'
 import { atExit } from '../host/process-exit.ts'
@@ -23,6 +24,7 @@ export function publishDeathAtExit(node: DaemonNode, store: Store): void {
     const { port1, port2 } = new MessageChannel()
     startWorker(port2)
     const thread: ToThread = new Rpc(port1)
+    caSender((cas) => thread.notify('trustCas', cas))()
     thread.callBlocking(THREAD_START_MS + EXIT_MS, 'publishDeaths', EXIT_MS, spec, proof)
   })
   void node.stopped.then(unregister)

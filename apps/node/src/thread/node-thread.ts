@@ -1,5 +1,6 @@
 /** The entry of the worker thread in which `embed` runs its node. */
 import { workerData } from 'node:worker_threads'
+import { trustCas } from '@holdfast/driver/internal'
 import { publishDeaths } from '@holdfast/store/register'
 import { createDaemonNode } from '../run/create-node.ts'
 import type { ToProgram } from './protocol.ts'
@@ -13,6 +14,7 @@ const program: ToProgram = new Rpc((workerData as WorkerData).port)
 
 forwardWarnings(program)
 program.serve({
+  trustCas,
   start: (request) => serveNode(program, createDaemonNode, request),
   publishDeaths: async (storeMs, spec, proof) =>
     publishDeaths(await openForExit(spec), proof, AbortSignal.timeout(storeMs)),

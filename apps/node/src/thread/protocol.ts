@@ -47,6 +47,7 @@ export interface StartRequest {
 export type Started = Pick<Node, 'name' | 'address' | 'httpAddress'>
 
 interface ThreadApi {
+  trustCas(cas: readonly string[]): void
   start(request: StartRequest): Promise<Started>
   status(): Promise<NodeStatus>
   leave(permanent: boolean, withinMs: number): Promise<void>

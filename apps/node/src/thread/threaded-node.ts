@@ -2,6 +2,7 @@
 
 import { MessageChannel, type Worker } from 'node:worker_threads'
 import { type Cluster, createCluster } from '@holdfast/client'
+import { caSender } from '@holdfast/driver/internal'
 import type { NodeName } from '@holdfast/primitives'
 import { option, plainOptions } from '@holdfast/primitives/internal'
 import { clientLimits, type NodeStatus, type SessionPort } from '@holdfast/session/internal'
@@ -79,6 +80,7 @@ class ThreadedNode implements LocalNode {
   readonly #options: Options
   readonly #ports: ProgramPorts
   readonly #over = Promise.withResolvers<StartEnd>()
+  readonly #shareCas = caSender((cas) => this.#thread.notify('trustCas', cas))
   #state: 'starting' | 'running' | 'ended' = 'starting'
   #closing: Promise<void> | undefined
 
@@ -105,6 +107,7 @@ class ThreadedNode implements LocalNode {
   async start(): Promise<void> {
     const { store, fence, onEvent: _, ...options } = this.#options
     try {
+      this.#shareCas()
       const started = await this.#thread.call('start', {
         options,
         store: store && serveStore(this.#thread, store),
@@ -177,6 +180,8 @@ class ThreadedNode implements LocalNode {
   }
 
   #onEvent(event: NodeEvent): void {
+    // A failed connection is an event, so its retry has the CAs that the program has set since.
+    this.#shareCas()
     if (event.kind === 'started') this.address = event.address
     if (event.kind === 'store-found') this.#portable?.notePlace(event.store)
     this.#options.onEvent?.(event)

@@ -31,6 +31,23 @@ test.each([true, false])(
   },
 )
 
+test('the store may come from an async function, whose rejection is that of the call', async () => {
+  const file = join(await folderOfTest(), 'holdfast.db')
+  const store = vi.fn(async () => sqlite(file)).mockRejectedValueOnce(new Error('sealed vault'))
+  await using cluster = await embed({ ...OPTIONS, store })
+  await expect(cluster.lockspace('s').acquire('a')).rejects.toThrow('sealed vault')
+  await using lock = await cluster.lockspace('s').acquire('a')
+  expect(lock.held).toBe(true)
+})
+
+test('`close` does not wait for a store that never comes', async () => {
+  const store = vi.fn(() => new Promise(() => undefined))
+  const cluster = await embed({ ...OPTIONS, store })
+  const call = expect(cluster.lockspace('s').acquire('a')).rejects.toThrow('close')
+  await vi.waitFor(() => expect(store).toHaveBeenCalled())
+  await Promise.all([cluster.close(), call])
+})
+
 test('`close` stops a node that is just starting', async () => {
   const cluster = await embed({
     ...OPTIONS,

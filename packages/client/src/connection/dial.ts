@@ -2,7 +2,7 @@
 
 import { randomBytes, randomInt } from 'node:crypto'
 import type { Millis } from '@holdfast/primitives'
-import { isError, isNodeName, optionNames, plainOptions } from '@holdfast/primitives/internal'
+import { isNodeName, optionNames, plainOptions } from '@holdfast/primitives/internal'
 import type { SessionPort } from '@holdfast/session/internal'
 import { TransportError } from '@holdfast/transport'
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
@@ -345,28 +345,22 @@ function attemptOf(error: TransportError, address: string, dialing: Dialing): Co
   }
 }
 
-/** System errors that are transient: the node is not up yet, or is full. */
-const TEMPORARY_ERRORS = new Set([
-  'EADDRNOTAVAIL',
-  'EAGAIN',
-  'EAI_AGAIN',
-  'ECONNREFUSED',
-  'ECONNRESET',
-  'EHOSTUNREACH',
-  'EMFILE',
-  'ENETUNREACH',
-  'ENFILE',
-  'ENOENT',
-  'ENOTFOUND',
-  'EPIPE',
-  'ETIMEDOUT',
-])
+/**
+ * The failures that waiting cannot cure. Any other one may pass: a firewall gives EPERM or EACCES for a service
+ * without backends, and a certificate is not yet valid until the clock is set.
+ */
+const FINAL_ERRORS: readonly RegExp[] = [
+  /^(CERT_(?!NOT_YET_VALID)|UNABLE_TO_|INVALID_(CA|PURPOSE)|PATH_LENGTH|\w*SELF_SIGNED)/,
+  /^ERR_(TLS_CERT_ALTNAME|OSSL_|INVALID_)/,
+  /wrong version number|packet length too long|unsupported protocol|no protocols available/,
+  /alert (protocol version|handshake failure|unknown ca|(bad )?certificate)/,
+  /^(EACCES|ENOTDIR|ENOTSOCK) unix:/,
+]
 
-/** An untrusted certificate also makes a node unreachable, but waiting does not help. */
-function mayPass({ code, cause }: TransportError): boolean {
+function mayPass({ code, cause, message }: TransportError): boolean {
   if (code !== 'unreachable') return code === 'handshake-timeout'
-  if (!(isError(cause) && 'code' in cause)) return true
-  return TEMPORARY_ERRORS.has(String(cause.code))
+  const failure = `${Object(cause).code} ${message}`
+  return !FINAL_ERRORS.some((sign) => sign.test(failure))
 }
 
 function validationErrorOf(address: string, cluster: string): string | undefined {

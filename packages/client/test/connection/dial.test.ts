@@ -122,7 +122,7 @@ test.each([
   [504, true, 'no node answers behind the proxy'],
   [429, true, 'a proxy'],
   [401, false, 'a proxy does not pass this request on'],
-  [404, false, 'a proxy does not pass this request on'],
+  [404, true, 'a proxy does not pass this request on'],
   [426, false, 'the headers Upgrade and Connection'],
   [301, false, 'it redirects to /locks/'],
 ])('the status %i of a proxy is no wrong token', async (status, mayPass, words) => {
@@ -135,6 +135,20 @@ test.each([
   expect(error.attempts).toMatchObject([{ mayPass, detail: expect.stringContaining(words) }])
   expect(error.message).not.toContain('token')
 })
+
+test.each(['EPERM', 'EACCES', 'EHOSTDOWN', 'ENETDOWN', 'ENOBUFS', 'EAI_FAIL', 'EUNHEARD'])(
+  'a dial that fails with %s is tried again',
+  async (code) => {
+    const address = (await door().listen()).replace('127.0.0.1', 'localhost')
+    const lookup = vi
+      .spyOn(dns, 'lookup')
+      .mockImplementationOnce(((_: never, __: never, done: (error: Error) => void) =>
+        setImmediate(done, Object.assign(new Error(code), { code }))) as never)
+    open.push({ close: () => lookup.mockRestore() })
+    await dial(address)
+    expect(lookup).toHaveBeenCalledTimes(2)
+  },
+)
 
 test('a name with two addresses: the error has the cause of each', async () => {
   const { port } = new URL(await freeAddress())

@@ -1,8 +1,8 @@
 /** Turns what went wrong at a socket into a `TransportError` that names the cause. */
 import { TransportError } from '../errors.ts'
 
-/** Besides 5xx: a proxy has waited too long for the request, or limits the rate of requests. */
-const TRANSIENT_STATUSES = [408, 429]
+/** Besides 5xx: a proxy has no route while no node is ready, has waited too long, or limits the rate of requests. */
+const TRANSIENT_STATUSES = [404, 408, 421, 425, 429]
 /** How many characters of untrusted remote text an error shows. */
 export const SHOWN_MAX = 200
 

@@ -23,6 +23,8 @@ const POLL_MS: Millis = 100
 const LEASE_MS_MAX: Millis = 10_000
 
 let Driver: typeof KeepaliveDriver | undefined
+/** The program's default CAs, until this thread trusts them. */
+let newCas: readonly string[] | undefined
 
 export async function loadDriver(): Promise<void> {
   Driver ??= (await import('./keepalive-driver.ts')).KeepaliveDriver
@@ -84,8 +86,10 @@ class Watch implements Watched {
   #start(): void {
     this.catchUp()
     const { published, nodes } = this.known
-    if (Driver === undefined) void loadDriver()
-    else if (published && nodes) this.#driver = Driver.start(this, published, nodes)
+    if (Driver === undefined) return void loadDriver()
+    if (newCas) Driver.trustCas(newCas)
+    newCas = undefined
+    if (published && nodes) this.#driver = Driver.start(this, published, nodes)
   }
 
   #stop(): void {
@@ -95,4 +99,7 @@ class Watch implements Watched {
 }
 
 const requests: MessagePort = workerData
-requests.on('message', (request: WatchRequest) => new Watch(request))
+requests.on('message', (request: WatchRequest | { readonly cas: readonly string[] }) => {
+  if ('cas' in request) newCas = request.cas
+  else new Watch(request)
+})

@@ -1,5 +1,6 @@
 /** Runs a `KeepaliveSession` in the thread, for one block of one session. */
 
+import { trustCas } from '@holdfast/driver/internal'
 import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import {
@@ -38,6 +39,7 @@ interface Parts {
 }
 
 export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
+  static readonly trustCas: typeof trustCas = trustCas
   renewedAt: Instant | undefined
   readonly #machine: KeepaliveSession
   readonly #parts: Parts

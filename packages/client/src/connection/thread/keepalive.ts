@@ -10,7 +10,7 @@ import { type Dial, type Dialing, dialOnce } from '../dial.ts'
 import type { Keepalive, KeepaliveLink } from '../keepalive-contract.ts'
 import type { PortWithToken } from '../token-reporting.ts'
 import { ProgramMemory } from './session-memory.ts'
-import { threadPort } from './start-thread.ts'
+import { shareCas, threadPort } from './start-thread.ts'
 import {
   type LeaseUpdate,
   type Nodes,
@@ -117,6 +117,7 @@ class SessionLink extends ProgramMemory implements KeepaliveLink {
     // Signals and callbacks cannot be sent to a thread.
     const { cluster, tls, outliveMs, members } = port.dialing
     const given = members?.map(({ address }) => address) ?? this.#settings.given
+    if ([port.address, ...given].some((one) => /^(wss|tls):/i.test(one ?? ''))) shareCas()
     const token = port.newestToken?.() ?? port.dialing.token
     const dialing = defined<Dialing>({
       cluster,

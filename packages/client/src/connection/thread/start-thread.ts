@@ -2,12 +2,19 @@
 
 import { existsSync } from 'node:fs'
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
+import { caSender } from '@holdfast/driver/internal'
 import { warnOfFallback } from '../../base/fallback-warning.ts'
 import { THREAD_CODE } from './thread-code.ts'
 import { threadFlags } from './thread-flags.ts'
 
 /** All sessions of the process share one thread. */
 let thread: MessagePort | undefined
+let sendCas: (() => void) | undefined
+
+/** Lets the thread trust the CAs that the program trusts now. */
+export function shareCas(): void {
+  sendCas?.()
+}
 
 /**
  * The port for requests, or `undefined` if no thread can start. Bun and Deno may lose a message posted to the `Worker`
@@ -19,6 +26,7 @@ export function threadPort(): MessagePort | undefined {
   try {
     startWorker(threadScript(import.meta.url), theirs)
     thread = requests
+    sendCas = caSender((cas) => requests.postMessage({ cas }))
   } catch (error) {
     // An open port is never collected, and each session tries again.
     requests.close()

@@ -55,6 +55,11 @@ describe.skipIf(lacks('python3'))('with a cluster (needs python3)', () => {
       expect(await pytest(files, {}, 'pytest-3.14')).toMatch(/\d+ passed in/)
     })
 
+    test.skipIf(lacks('pytest-3.15'))('finds deadlocks in 3.15 (needs pytest-3.15)', async () => {
+      const files = ['deadlocks', 'decorator', 'tasks'].map((name) => `test/test_${name}.py`)
+      expect(await pytest(files, {}, 'pytest-3.15')).toMatch(/\d+ passed in/)
+    })
+
     describe.runIf(process.env['MODE'] === 'on-demand')('on demand', () => {
       test.for(['busy', 'frameworks'])('passes test_%s.py', async (file, { skip }) => {
         const output = await pytest(['-rs', `test/test_${file}.py`])

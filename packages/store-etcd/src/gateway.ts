@@ -3,6 +3,7 @@ import { Agent, request } from 'node:http'
 import { Agent as SecureAgent } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { StoreSetupError } from '@holdfast/store'
+import { checkServerIdentity } from '@holdfast/store/internal'
 import { diagnoseDisconnect, gatewayRejection, setupErrorIn } from './errors.ts'
 import type { Settings } from './settings.ts'
 
@@ -39,7 +40,7 @@ export class Gateway {
     const connect = agent.createConnection.bind(agent)
     agent.createConnection = (target, done) => {
       this.#renewedAtS = process.uptime()
-      return connect(Object.assign({ secureContext: tls?.() }, target), done)
+      return connect(Object.assign({ secureContext: tls?.(), checkServerIdentity }, target), done)
     }
     return agent
   }
@@ -197,11 +198,13 @@ interface Reply {
 function replyIn(responseBody: string, status: number | undefined, url: URL): Reply {
   const reply = parse(responseBody)
   if (reply.header !== undefined || typeof reply.code === 'number') return reply
-  const message = `${url.host} answers with HTTP status ${status}, and not as the JSON gateway of etcd 3.4 or later`
+  const message = `${url.host} answers with HTTP status ${status}, and not as the JSON gateway of etcd`
   // A proxy reports an outage with these statuses.
   if (status === 408 || status === 429 || Number(status) >= 500) throw new Error(message)
   const setupError = status === 400 ? setupErrorIn(responseBody) : undefined
-  throw setupError ?? new StoreSetupError(`${message}: check the host and the port`)
+  const orEnable =
+    status === 404 ? 'set enable-grpc-gateway: true in the configuration of etcd, or ' : ''
+  throw setupError ?? new StoreSetupError(`${message}: ${orEnable}check the host and the port`)
 }
 
 function parse(responseBody: string): Reply {

@@ -187,3 +187,10 @@ test('a server that is no etcd is refused', async () => {
     )
   }
 })
+
+test('the refusal of an etcd without its gateway names the setting', async () => {
+  const web = createWebServer((_, response) => response.writeHead(404).end('404 page not found'))
+  await expect(recordOf(`etcd://${await listen(web)}`, 'shop')).rejects.toMatchObject(
+    refusal('enable-grpc-gateway'),
+  )
+})

@@ -1,10 +1,8 @@
 /** Sends requests to the API server, as the pod's service account. */
-import { X509Certificate } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
-import { isIPv6 } from 'node:net'
 import { text } from 'node:stream/consumers'
-import tls, { type PeerCertificate } from 'node:tls'
+import { checkServerIdentity } from '@holdfast/store/internal'
 import { delay } from '@holdfast/transport/timers'
 import { connectionError } from './errors.ts'
 import type { Reply } from './reply.ts'
@@ -67,12 +65,6 @@ export class ApiClient {
         .end(patch && JSON.stringify(patch.body))
     })
   }
-}
-
-/** Node.js 22.23, 24.17 and 24.18 match no IPv6 address: https://github.com/nodejs/node/issues/64144 */
-function checkServerIdentity(host: string, cert: PeerCertificate): Error | undefined {
-  const hasAddress = isIPv6(host) && new X509Certificate(cert.raw).checkIP(host) !== undefined
-  return hasAddress ? undefined : tls.checkServerIdentity(host, cert)
 }
 
 function parse(body: string): Reply['body'] {

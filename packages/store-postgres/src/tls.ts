@@ -2,7 +2,12 @@
 import { createPrivateKey } from 'node:crypto'
 import tls, { type ConnectionOptions, type SecureContext, type SecureVersion } from 'node:tls'
 import { StoreSetupError } from '@holdfast/store'
-import { certificateIn, orRefuse, readSmallFile } from '@holdfast/store/internal'
+import {
+  certificateIn,
+  checkServerIdentity,
+  orRefuse,
+  readSmallFile,
+} from '@holdfast/store/internal'
 
 type Parameters = Readonly<Record<string, string | undefined>>
 type Files = Partial<Record<(typeof FILES)[number], Buffer>>
@@ -47,7 +52,7 @@ export function tlsOf(given: Parameters, mode: string): () => ConnectionOptions 
     } catch (error) {
       if (last === undefined) throw error
     }
-    return { ...checks, secureContext: last.secureContext }
+    return { checkServerIdentity, ...checks, secureContext: last.secureContext }
   }
 }
 

@@ -1,6 +1,6 @@
 // @module-tag slow
 import { execFileSync, spawnSync } from 'node:child_process'
-import { appendFileSync, copyFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer, Socket } from 'node:net'
 import { join } from 'node:path'
 import tls from 'node:tls'
@@ -14,7 +14,7 @@ import {
 import { postgres } from '@holdfast/store-postgres'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { checked, listen, open, patient, refusalOf, watchWarnings } from './fixtures.ts'
+import { checked, holdClock, listen, open, patient, refusalOf, watchWarnings } from './fixtures.ts'
 
 const hasPrograms = hasPostgres && spawnSync('openssl', ['version']).status === 0
 
@@ -34,6 +34,7 @@ function prepare(cwd: string): void {
   }
   openssl('pkcs12 -export -in ann.pem -inkey ann.key -out ann.p12 -passout pass:w0rd')
   const settings = ['ssl = on', "ssl_cert_file = 'server.pem'", "ssl_ca_file = 'ca.pem'"]
+  settings.push('log_connections = on', 'logging_collector = on', "log_filename = 'all'")
   appendFileSync(join(cwd, 'postgresql.conf'), `${settings.join('\n')}\n`)
   const rules = [
     'host all admin all scram-sha-256',
@@ -58,6 +59,21 @@ describe.skipIf(!hasPrograms)(
       )
     })
     afterAll(() => server.stop())
+
+    test('the renewal of a connection leaves no complaint in the log of the server', async () => {
+      const [pass, from] = [holdClock(), readFileSync(at('log/all'), 'utf8').length]
+      const log = () => readFileSync(at('log/all'), 'utf8').slice(from)
+      const store = await checked(urlOf('bob', 'sslmode=no-verify'))
+      const logins = () => log().split('authorized: user=bob').length
+      const before = logins()
+      const renew = async () => {
+        pass(10)
+        await store.read('shop', patient())
+        return logins()
+      }
+      await expect.poll(renew, { timeout: 20_000 }).toBeGreaterThan(before + 2)
+      expect(log().match(/.*(could not|incomplete|SSL error).*/g)).toBeNull()
+    })
 
     test.each([
       ['bob', 'sslmode=verify-full&sslrootcert=ca.pem&target_session_attrs=read-write'],

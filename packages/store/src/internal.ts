@@ -4,6 +4,8 @@
  */
 import { X509Certificate } from 'node:crypto'
 import { closeSync, openSync, readSync, statSync } from 'node:fs'
+import { isIPv6 } from 'node:net'
+import tls, { type PeerCertificate } from 'node:tls'
 import { StoreSetupError } from './store.ts'
 
 export { hasRows, type Portable, portable, portableOf, type StoreSpec } from './portable.ts'
@@ -43,6 +45,12 @@ export function certificateIn(text: string, file: string): X509Certificate {
     if (text.lastIndexOf('-----END') < text.lastIndexOf('-----BEGIN')) throw new Error('truncated')
     return new X509Certificate(text)
   })
+}
+
+/** As in Node.js, of which 22.23, 24.17, 24.18, 26.4 and 26.5 match no IPv6 address (nodejs/node#64144). */
+export function checkServerIdentity(host: string, cert: PeerCertificate): Error | undefined {
+  const hasAddress = isIPv6(host) && new X509Certificate(cert.raw).checkIP(host) !== undefined
+  return hasAddress ? undefined : tls.checkServerIdentity(host, cert)
 }
 
 /** Runs an operation on a file named in a URL, and wraps its error in a `StoreSetupError`. */

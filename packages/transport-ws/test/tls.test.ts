@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs'
+import { networkInterfaces } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
+import nodeTls from 'node:tls'
 import { describeTransport } from '@holdfast/transport/conformance'
 import { webSocketTransport } from '@holdfast/transport-ws'
 import type { TlsSettings } from '@holdfast/transport-ws/internal'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { identity, longHandshake, tokens } from './identity.ts'
 
 const listen = { host: '127.0.0.1', port: 0 }
@@ -152,4 +154,25 @@ describe('over TLS', () => {
     await expect(plain.dial({ address: target })).rejects.toMatchObject({ name: 'TransportError' })
     await plain.close()
   })
+})
+
+const hasIpv6 = Object.values(networkInterfaces())
+  .flat()
+  .some((one) => one?.address === '::1')
+
+it.skipIf(!hasIpv6)('an IPv6 address matches where Node.js fails to (needs IPv6)', async () => {
+  using _ = vi.spyOn(nodeTls, 'checkServerIdentity').mockReturnValue(new Error('no DNS name'))
+  const dial = async (own: TlsSettings) => {
+    const ends = { tokens, listen: { host: '::1', port: 0 }, tls: own }
+    const server = webSocketTransport({ identity: identity('n1'), ...ends })
+    const client = webSocketTransport({
+      identity: identity('x', 'client'),
+      tokens,
+      tls: { ca: own.ca },
+    })
+    const dialed = client.dial({ address: await server.listen() })
+    await dialed.finally(() => Promise.all([client.close(), server.close()]))
+  }
+  await dial({ cert: pem('ipv6-cert'), key: pem('n1-key'), ca: pem('ipv6-cert') })
+  await expect(dial(tls)).rejects.toThrow('no DNS name')
 })

@@ -24,7 +24,7 @@ async function namespaceOf(name: string, manifest = ROLE) {
   const kubectl = (line: string, input = '') => server.kubectl(`-n ${name} ${line}`, input)
   kubectl(`create namespace ${name}`)
   kubectl('create --validate=false -f -', manifest)
-  const serviceAccountDir = await server.writeServiceAccount(name, 'holdfast')
+  const serviceAccountDir = await server.writeServiceAccount(name, 'embedded-locks')
   const options = { server: server.url, serviceAccountDir }
   const url = `kubernetes:?${new URLSearchParams(options)}`
   return { kubectl, options, url, store: kubernetes(options) }
@@ -77,10 +77,10 @@ function describePermissions() {
       `${ROLE.replace(', create', '')}---\n${EMPTY}`,
     )
     await store.check('c', signal)
-    kubectl('delete serviceaccount holdfast')
-    kubectl('create serviceaccount holdfast')
+    kubectl('delete serviceaccount embedded-locks')
+    kubectl('create serviceaccount embedded-locks')
     await expect.poll(() => store.read('c', signal).catch(String), { interval: 500 }).toMatch('401')
-    await server.writeServiceAccount('few', 'holdfast')
+    await server.writeServiceAccount('few', 'embedded-locks')
     expect(await store.swap('c', undefined, first, signal)).toBe(true)
   })
 }

@@ -22,7 +22,10 @@ def _opcodes(names: str) -> set[int]:
 
 # With other opcodes in a later Python, a block is treated like that of an `ExitStack`.
 _WITH = _opcodes("SETUP_WITH BEFORE_WITH BEFORE_ASYNC_WITH LOAD_SPECIAL")
-_ENTERING = _opcodes("CACHE CALL GET_AWAITABLE LOAD_CONST EXTENDED_ARG SEND YIELD_FROM YIELD_VALUE")
+_ENTERING = _opcodes(
+    "CACHE CALL GET_AWAITABLE PUSH_NULL LOAD_CONST LOAD_COMMON_CONSTANT EXTENDED_ARG"
+    " SEND YIELD_FROM YIELD_VALUE"
+)
 _LOOP = _opcodes("FOR_ITER GET_ANEXT")
 _ENTER_METHODS = ("__enter__", "__aenter__")
 _GENERATOR = inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR

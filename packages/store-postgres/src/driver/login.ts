@@ -1,5 +1,6 @@
 /** Opens one connection as the user's pool would. */
 import { Socket } from 'node:net'
+import { connect as connectSecurely } from 'node:tls'
 import { StoreSetupError } from '@holdfast/store'
 import type { Client } from 'pg'
 import { refuse } from '../errors.ts'
@@ -60,7 +61,13 @@ function construct(Class: typeof Client, { pool, config }: Settings): Link | und
 /** Connects a fresh socket, and resolves when the server responds or refuses. Starts no session. */
 export function probeServer(socket: Socket, { endpoint }: Settings): Promise<unknown> {
   return new Promise((resolve) => {
-    socket.on('error', resolve).on('data', resolve).on('close', resolve)
+    socket.on('error', resolve).on('close', resolve)
+    socket.once('data', (answer: Buffer) => {
+      if (answer.toString() !== 'S') return resolve(undefined)
+      // The server would log a handshake that breaks off. Nothing is sent, so any certificate will do.
+      const secure = connectSecurely({ socket, rejectUnauthorized: false }, () => secure.end())
+      secure.on('error', resolve).on('close', resolve).resume()
+    })
     socket.once('connect', () => socket.write(SSL_REQUEST))
     if (typeof endpoint === 'string') socket.connect(endpoint)
     else socket.connect(...endpoint)

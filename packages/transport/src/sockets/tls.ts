@@ -1,6 +1,8 @@
 /** The TLS settings of a dialer and a listener. */
 
-import { type ConnectionOptions, checkServerIdentity, type TlsOptions } from 'node:tls'
+import { X509Certificate } from 'node:crypto'
+import { isIPv6 } from 'node:net'
+import nodeTls, { type ConnectionOptions, type PeerCertificate, type TlsOptions } from 'node:tls'
 import { isLoopback } from './loopback.ts'
 import type { PeerKeys, SocketTransportOptions, TlsSettings } from './options.ts'
 import type { Dial } from './protocol.ts'
@@ -47,14 +49,20 @@ export function listenerTls(options: SocketTransportOptions): TlsOptions | undef
   }
 }
 
-/** `undefined` for a dialer that has only the defaults of Node.js. */
-export function dialerTls({ options, pair }: Dial): ConnectionOptions | undefined {
+/** As in Node.js, of which 22.23, 24.17, 24.18, 26.4 and 26.5 match no IPv6 address (nodejs/node#64144). */
+function checkServerIdentity(host: string, cert: PeerCertificate): Error | undefined {
+  const hasAddress = isIPv6(host) && new X509Certificate(cert.raw).checkIP(host) !== undefined
+  return hasAddress ? undefined : nodeTls.checkServerIdentity(host, cert)
+}
+
+/** What a dialer gives to `tls.connect`. */
+export function dialerTls({ options, pair }: Dial): ConnectionOptions {
   const { tls, sharedKey } = options
   const key = pair && tlsKeysOf(options) && dialerKey(pair.sharedKey, pair.publicKey)
   // A client cannot know whether the listener has certificates, so it also accepts a valid one.
   if (key && options.identity.role === 'client')
     return { ...pemOf(tls ?? {}), ...key, checkServerIdentity }
   if (key) return key
-  if (tls === undefined) return sharedKey && dialerKey(sharedKey())
-  return { ...pemOf(tls), minVersion: 'TLSv1.3' }
+  if (tls === undefined) return sharedKey ? dialerKey(sharedKey()) : { checkServerIdentity }
+  return { ...pemOf(tls), minVersion: 'TLSv1.3', checkServerIdentity }
 }

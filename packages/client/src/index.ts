@@ -66,6 +66,7 @@ export {
   redeem,
 } from './hand-over/hand-over.ts'
 export type { BackUpOptions } from './lock/back-up.ts'
+export type { LockspaceDefaults } from './lock/defaults.ts'
 export type {
   CancelFlags,
   ConvertFlags,

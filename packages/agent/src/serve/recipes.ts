@@ -1,6 +1,6 @@
 /** Maps the calls of the protocol to the recipes and queries of the Node.js client. */
 import type { Cluster, Lock, LockReport, Lockspace } from '@holdfast/client'
-import { enclosingLocks, partsOf } from '@holdfast/client/internal'
+import { enclosingLocks, leadOneTerm, partsOf } from '@holdfast/client/internal'
 import {
   leaderElection,
   type RunOnceOptions,
@@ -49,10 +49,11 @@ export const RECIPES: Readonly<Record<RecipeKind, Recipe>> = {
   },
 
   async lead({ lockspace, name, params: { about = '', ...options }, signal, lend }) {
-    const election = leaderElection(lockspace, name)
     // The lock has a newer token than the term, which its followers know.
     const body = ({ token }: Term): Promise<boolean> => lend(enclosingLocks(), token)
-    await election.lead(about as string, { ...options, signal }, body)
+    // Only the program can run its body again.
+    const campaign = { about: about as string, body, options: { ...options, signal } }
+    await leadOneTerm(lockspace, name, campaign)
     return UNLOCKED
   },
 

@@ -63,6 +63,10 @@ export class LockLostError extends LockError {
    * The next lock with `useValue` reveals it: the value is either the new one, or not valid.
    */
   readonly mayHaveWritten: boolean = false
+  /** True when the call's callback has returned. Its last steps may have run without the lock. */
+  readonly hasResult: boolean = false
+  /** With `hasResult`, what the callback has returned. It is not enumerable, so logs leave it out. */
+  declare readonly result?: unknown
 
   constructor(subject: LockSubject, token: bigint | undefined, end: LockEnd, advice = '') {
     super(subject, `lost: ${textOfEnd(end)}${advice && `; ${advice}`}`)
@@ -92,8 +96,14 @@ export class LockLostError extends LockError {
 /** The same loss, for a call that was to write the value block. */
 export function duringWrite(lost: LockLostError): LockLostError {
   const message = `${lost.message}; it is not known whether the value was written: read it with the next lock`
-  const error = new LockLostError(lost, lost.token, { reason: lost.reason })
-  return Object.assign(error, { message, mayHaveWritten: true })
+  return copyOfLoss(lost, { message, mayHaveWritten: true })
+}
+
+/** The same loss, without a result. */
+export function copyOfLoss(lost: LockLostError, changes: Partial<LockLostError>): LockLostError {
+  const { message, mayHaveWritten, reason, token } = lost
+  const error = new LockLostError(lost, token, { reason })
+  return Object.assign(error, { message, mayHaveWritten }, changes)
 }
 
 const BUSY = 'busy, and the call was not to wait'

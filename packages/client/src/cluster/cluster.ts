@@ -14,7 +14,9 @@ import { type Name, nameOf } from '../base/name.ts'
 import { deferStopSignals } from '../base/stop-signals.ts'
 import { timeoutClock } from '../base/waiting.ts'
 import type { DialBranch } from '../connection/direct.ts'
+import type { LockspaceDefaults } from '../lock/defaults.ts'
 import { lockOptions, OF_PURGE } from '../lock/option-names.ts'
+import { checkedDefaults } from '../lockspace/check-defaults.ts'
 import { type Lockspace, NamedLockspace, type PurgeOptions } from '../lockspace/lockspace.ts'
 import {
   type OpenLockspace,
@@ -48,9 +50,9 @@ const OF_CLUSTER = optionNames(`openPort others name portsMax reconnect backUpFi
 export interface Cluster extends AsyncDisposable {
   /**
    * The lockspace of that name. The same name gives the same lockspace on every node, and needs no agreement.
-   * Throws `TypeError` for a wrong name.
+   * `defaults` apply only to calls on the returned object. Throws `TypeError` for a wrong name or option.
    */
-  lockspace(name: Name): Lockspace
+  lockspace(name: Name, defaults?: LockspaceDefaults): Lockspace
   /**
    * Opens a lockspace whose attributes are the same for all programs that have it open. Rejects with
    * `CallRefusedError` when the attributes differ, or when `create` does not allow it.
@@ -199,8 +201,9 @@ class ConnectedCluster implements Cluster {
     return this.#manager.present?.grantsNow() === true
   }
 
-  lockspace(name: Name): Lockspace {
-    return new NamedLockspace({ manager: this.#manager, space: nameOf(name) })
+  lockspace(name: Name, given?: LockspaceDefaults): Lockspace {
+    const defaults = checkedDefaults(given)
+    return new NamedLockspace({ manager: this.#manager, space: nameOf(name), defaults })
   }
 
   async openLockspace(name: Name, options: OpenLockspaceOptions = {}): Promise<OpenLockspace> {

@@ -12,6 +12,7 @@ import { textOfName } from '@holdfast/session'
 import { checkedOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { LockLostError, LockRefusedError, OrphanNotFoundError } from '../base/errors.ts'
 import { abortable } from '../base/waiting.ts'
+import { withDefaults } from '../lock/defaults.ts'
 import type { UnlockOptions } from '../lock/granted-lock-options.ts'
 import { isHoldLimit } from '../lock/hold-limit.ts'
 import { partsOf } from '../lock/joint-lock.ts'
@@ -140,11 +141,12 @@ export async function redeem(
   ticket: string,
   options: RedeemOptions = {},
 ): Promise<Lock> {
-  const checked = checkedOptions(isRedeemOptions, options, '`redeem`')
+  const given = checkedOptions(isRedeemOptions, options, '`redeem`')
   const { space: own, name, mode, ...params } = ticketOf(ticket)
   const internals = NamedLockspace.internalsOf(space)
   if (internals === undefined) throw new TypeError('`redeem` needs a lockspace of a cluster')
   const { context, acquire } = internals
+  const checked = withDefaults(given, context.defaults)
   if (context.space !== own)
     throw new TypeError(`the ticket is of the lockspace ${textOfName(own)}, not ${space.name}`)
   // Saved locks may have tickets that are orphans.
@@ -165,7 +167,12 @@ export async function redeem(
   try {
     // The lock keeps the owner that it has, so that of the lockspace does not count.
     const { owner: _, ...ownerless } = context
-    const terms = { ...checked, mode, redeem: isReserved ? params.id + endedByClient : params.id }
+    const terms = {
+      ...checked,
+      ...given,
+      mode,
+      redeem: isReserved ? params.id + endedByClient : params.id,
+    }
     const lock = await acquire(ownerless, bytes, terms, { redemption: { params, prepare } })
     if (isReserved) await spend(lock, params.id)
     return lock

@@ -1,7 +1,7 @@
 /** The callback (body) that a program runs under locks. */
 
 import { withCallerStack } from '../base/caller-stack.ts'
-import { LockLostError } from '../base/errors.ts'
+import { copyOfLoss, LockLostError } from '../base/errors.ts'
 import type { Lock } from './lock.ts'
 import { LockRecord } from './lock-record.ts'
 
@@ -26,6 +26,25 @@ export function startBody<Result>(
   return body()
 }
 
+/** The lock's loss, by the clock. A lock that the program has unlocked is not lost. */
+export function lossOf(lock: Lock): LockLostError | undefined {
+  try {
+    lock.assertHeld()
+  } catch (error) {
+    if (LockLostError.is(error)) return error
+  }
+  return undefined
+}
+
+/** A body may unlock the lock itself, but must not succeed after the lock was lost. The error then carries its result. */
+export function resultUnlessLost<Result>(result: Result, lock: Lock): Result {
+  const lost = lossOf(lock)
+  if (lost === undefined) return result
+  // Loggers print enumerable properties, and a result may be large or secret.
+  Object.defineProperty(lost, 'result', { value: result, configurable: true })
+  throw withCallerStack(Object.assign(lost, { hasResult: true }))
+}
+
 /** Turns an abort error from the callback (body) that ran under a lost lock into its `LockLostError`. */
 
 /** The names of errors for an aborted call: that of Node.js and the web, and that of axios. */
@@ -36,6 +55,8 @@ const ABORTED: readonly unknown[] = ['AbortError', 'CanceledError']
  * abort, with or without its reason. Any other error is the program's own, and stays.
  */
 export function errorOfBody(error: unknown, locks: readonly Lock[]): unknown {
+  // That result is of an inner callback. This one has not finished.
+  if (LockLostError.is(error) && error.hasResult) return copyOfLoss(error, { cause: error })
   if (LockLostError.is(error) && locks.some(({ signal }) => signal.reason === error))
     return withCallerStack(error)
   if (!ABORTED.includes((error as Partial<Error> | undefined)?.name)) return error

@@ -2,6 +2,7 @@
 
 /** The `Lock` that `acquire` returns. Its `LockRecord` has its state, and this file turns failed calls into errors. */
 import { inspect } from 'node:util'
+import { givesUp } from '@holdfast/lock-engine/internal'
 import type {
   LockCall,
   LockMode,
@@ -20,11 +21,13 @@ import {
   LockUnlockedError,
   textOfResource,
 } from '../base/errors.ts'
+import { rangeOf } from '../base/name.ts'
 import { outcomeError } from '../base/outcome-error.ts'
 import { deadline, TIME_IS_UP } from '../base/waiting.ts'
 import { judge, RETRY_MS } from '../session/verdict.ts'
 import { type BackUpOptions, backUp, backupWait } from './back-up.ts'
 import { convertWithTimeout } from './convert-with-timeout.ts'
+import { type LockspaceDefaults, withDefaults } from './defaults.ts'
 import type { ConvertOptions, UnlockOptions } from './granted-lock-options.ts'
 import type { Completion, LockHandle } from './lock-handle.ts'
 import type { LockRecord } from './lock-record.ts'
@@ -102,9 +105,11 @@ export class GrantedLock implements Lock {
   readonly handle: LockRecord
   /** The unlock that the program waits for. */
   #unlocking: Promise<void> | undefined
+  readonly #defaults: LockspaceDefaults | undefined
 
-  constructor(handle: LockRecord) {
+  constructor(handle: LockRecord, defaults?: LockspaceDefaults) {
     this.handle = handle
+    this.#defaults = defaults
   }
 
   get resource(): ResourceName {
@@ -151,7 +156,7 @@ export class GrantedLock implements Lock {
 
   convert(mode: LockMode, given: ConvertOptions = {}): Promise<void> {
     return rejecting(() => {
-      const options = lockOptions(given, OF_CONVERT)
+      const options = this.#withTimeout(mode, lockOptions(given, OF_CONVERT))
       const { signal, value } = options
       this.handle.assertUsable()
       assertSignal(signal)
@@ -166,6 +171,14 @@ export class GrantedLock implements Lock {
           : this.#endConversion(mode, { ...options, ...timeLeft?.() }, end, wait),
       )
     })
+  }
+
+  /** A conversion that only gives up waits for no holder. It must not fail because the cluster is slow. */
+  #withTimeout(mode: LockMode, options: ConvertOptions): ConvertOptions {
+    if (this.#defaults === undefined) return options
+    const range = options.range === undefined ? this.range : rangeOf(options.range)
+    const asksForMore = givesUp({ mode, range }, this.handle.claim)
+    return asksForMore ? withDefaults(options, this.#defaults, ['timeoutMs']) : options
   }
 
   async #endConversion(

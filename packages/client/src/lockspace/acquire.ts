@@ -25,6 +25,7 @@ import { outcomeError } from '../base/outcome-error.ts'
 import { backoffMs, isNoNodeUp } from '../base/retry.ts'
 import { timeoutClock } from '../base/waiting.ts'
 import { withBackup } from '../lock/back-up.ts'
+import { withDefaults } from '../lock/defaults.ts'
 import { assertHoldLimit, limitHold } from '../lock/hold-limit.ts'
 import { checkKeep, KeptLock } from '../lock/kept-locks.ts'
 import { GrantedLock, type Lock } from '../lock/lock.ts'
@@ -338,7 +339,7 @@ class Acquisition extends WaitingCall<Lock> {
       return
     }
     kept?.granted(completion.token)
-    const granted = new GrantedLock(lock)
+    const granted = new GrantedLock(lock, this.#context.defaults)
     if (this.resolve) this.end(granted)
     // `reject` has already unlocked an adopted lock, and a lock below another one.
     else if (this.#kind === 'request' && lock.parentNumber === undefined) granted.release()
@@ -432,9 +433,14 @@ function copyOf(options: AcquireOptions): AcquireOptions {
  * 3. An `Acquisition` asks the node.
  */
 
+const FOR_REQUEST = ['timeoutMs', 'maxHoldMs', 'label'] as const
+/** An orphan keeps its label, and stays persistent. */
+const FOR_ADOPTION = ['timeoutMs'] as const
+
 /** With `adoption` the call takes over an orphan or a hand-over. */
 export const acquire: typeof begin = (context, name, given, adoption) => {
-  const options = lockOptions(given, OF_ACQUIRE)
+  const own = lockOptions(given, OF_ACQUIRE)
+  const options = withDefaults(own, context.defaults, adoption ? FOR_ADOPTION : FOR_REQUEST)
   const granting = isTraced()
     ? traceAcquire(textOfName(context.space), name, options, () =>
         begin(context, name, options, adoption),
@@ -464,7 +470,7 @@ function begin(
       return new Acquisition(context, 'adopt', name, terms).start(redemption)
     }
     const lock = (options.keep === true ? useKept : grantByShortcut)(context, name, options)
-    if (lock !== undefined) return Promise.resolve(new GrantedLock(lock))
+    if (lock !== undefined) return Promise.resolve(new GrantedLock(lock, context.defaults))
     return new Acquisition(context, 'request', name, options).start()
   } catch (error) {
     return Promise.reject(error)

@@ -1,3 +1,4 @@
+import type { LockspaceDefaults } from '../lock/defaults.ts'
 import type { SessionManager } from '../manager/session-manager.ts'
 
 /** A lockspace with the program's options for it, and its session manager. */
@@ -7,6 +8,7 @@ export interface LockspaceContext {
   readonly space: string
   /** The owner of all locks that name no other one. */
   readonly owner?: string
+  readonly defaults?: LockspaceDefaults | undefined
   /** True for the calls of `request`. */
   readonly runsCallback?: boolean
   /** Throws when this lockspace takes no more requests. */

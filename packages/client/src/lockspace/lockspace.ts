@@ -2,9 +2,10 @@ import { textOfName } from '@holdfast/session'
 import { unlessGenerator } from '../base/callbacks.ts'
 import { assertCallback, assertObject, rejecting } from '../base/check-options.ts'
 import { sharedSymbol } from '../base/copies.ts'
-import { LockDeniedError, LockLostError } from '../base/errors.ts'
+import { LockDeniedError } from '../base/errors.ts'
 import { type Name, nameOf } from '../base/name.ts'
-import { errorOfBody, startBody } from '../lock/body.ts'
+import { errorOfBody, resultUnlessLost, startBody } from '../lock/body.ts'
+import type { LockspaceDefaults } from '../lock/defaults.ts'
 import { partsOf } from '../lock/joint-lock.ts'
 import type { Lock, WriteLock } from '../lock/lock.ts'
 import type { LockHandle } from '../lock/lock-handle.ts'
@@ -89,7 +90,7 @@ export interface Lockspace {
    * the answer, rejects with a `SessionClosedError` that has `isInDoubt`.
    */
   purge(options?: PurgeOptions): Promise<number>
-  /** The same lockspace with an owner for all its locks. A call may still name another owner. */
+  /** The same lockspace, with its defaults, and with an owner for all its locks. A call may still name another owner. */
   as(owner: string): Lockspace
 }
 
@@ -115,13 +116,16 @@ interface Internals {
   readonly context: LockspaceContext
   /** That of the lockspace's own copy of this package, so that all locks of a session are of one class. */
   readonly acquire: typeof acquire
+  readonly Lockspace: typeof NamedLockspace
 }
 
 export class NamedLockspace implements Lockspace {
   static {
     Object.defineProperty(NamedLockspace.prototype, INTERNALS, {
       get(this: object): Internals | undefined {
-        return #context in this ? { context: this.#context, acquire } : undefined
+        return #context in this
+          ? { context: this.#context, acquire, Lockspace: NamedLockspace }
+          : undefined
       },
     })
   }
@@ -153,6 +157,15 @@ export class NamedLockspace implements Lockspace {
 
   static contextOf(space: Lockspace): LockspaceContext | undefined {
     return NamedLockspace.internalsOf(space)?.context
+  }
+
+  /** For a recipe: the defaults limit its whole call, and so its inner calls must not have them. */
+  static splitDefaults(space: Lockspace): readonly [Lockspace, LockspaceDefaults | undefined] {
+    const context = NamedLockspace.contextOf(space)
+    if (context?.defaults === undefined) return [space, undefined]
+    // The lockspace may be of another copy of this package.
+    const Own = (NamedLockspace.internalsOf(space) as Internals).Lockspace
+    return [new Own({ ...context, defaults: undefined }), context.defaults]
   }
 
   acquire(name: Name, options: AcquireOptions = NO_OPTIONS): Promise<Lock> {
@@ -258,22 +271,13 @@ export function runUnder<Result>(this: LockBody<Result>, granted: Lock): Promise
 
 async function runBody<Result>(this: Task, body: LockBody<Result>, granted: Lock): Promise<Result> {
   await using lock = granted
+  let result: Result
   try {
-    const result = await startBody(partsOf(lock), () => callIn(this, body, lock))
-    assertNotLost(lock)
-    return unlessGenerator(result)
+    result = await startBody(partsOf(lock), () => callIn(this, body, lock))
   } catch (error) {
     throw errorOfBody(error, [lock])
   } finally {
     endTask(this)
   }
-}
-
-/** A body may unlock the lock itself, but must not succeed after the lock was lost. */
-function assertNotLost(lock: Lock): void {
-  try {
-    lock.assertHeld()
-  } catch (error) {
-    if (LockLostError.is(error)) throw error
-  }
+  return resultUnlessLost(unlessGenerator(result), lock)
 }

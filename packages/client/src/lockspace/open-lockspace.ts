@@ -16,16 +16,19 @@ import {
   SessionClosedError,
 } from '../base/errors.ts'
 import { eitherSignal, isWaitOptions, type WaitOptions } from '../base/waiting.ts'
+import type { LockspaceDefaults } from '../lock/defaults.ts'
 import { endOverdue } from '../manager/overdue.ts'
 import type { SessionManager } from '../manager/session-manager.ts'
 import { repeatInAnySession } from '../session/queries.ts'
 import type { Session } from '../session/session.ts'
+import { checkedDefaults } from './check-defaults.ts'
 import { type Lockspace, NamedLockspace } from './lockspace.ts'
+import type { LockspaceContext } from './lockspace-context.ts'
 
 /** A session's next node may lag behind the previous one by this many recovery events. */
 const RECENT_EVENTS_MAX = 32
 
-const OF_OPEN = optionNames('create onRecovery signal timeoutMs', {
+const OF_OPEN = optionNames('create defaults onRecovery signal timeoutMs', {
   attributes: optionNames('valueBytes deadlockMs mastering'),
 })
 
@@ -55,6 +58,8 @@ export interface OpenLockspaceOptions {
   readonly signal?: AbortSignal
   /** Timeout for that wait, in ms. The call then rejects with `CallRefusedError`, which gives the reason. */
   readonly timeoutMs?: number
+  /** The default options of the lockspace's calls, as for `cluster.lockspace`. */
+  readonly defaults?: LockspaceDefaults
 }
 
 /** A recovery event: one step of the cluster's recovery after a membership change. */
@@ -95,7 +100,8 @@ export async function openLockspace(
   space: string,
   given: OpenLockspaceOptions,
 ): Promise<OpenLockspace> {
-  const { signal, timeoutMs, ...options } = plainOptions(given, OF_OPEN)
+  const { signal, timeoutMs, defaults: wanted, ...options } = plainOptions(given, OF_OPEN)
+  const defaults = checkedDefaults(wanted)
   checkedOptions(isWaitOptions, defined<WaitOptions>({ signal, timeoutMs }), 'a lockspace')
   signal?.throwIfAborted()
   const limit = new AbortController()
@@ -104,7 +110,8 @@ export async function openLockspace(
   const stop =
     timeoutMs === undefined ? undefined : waitByTimer(timeoutMs, () => endOverdue(manager, refuse))
   const end = eitherSignal(signal, limit.signal)
-  return await new OpenedLockspace(manager, space, options).open(options, end).finally(stop)
+  const opened = new OpenedLockspace({ manager, space, defaults }, options)
+  return await opened.open(options, end).finally(stop)
 }
 
 /** Keeps a lockspace open from session to session. */
@@ -124,13 +131,13 @@ class OpenedLockspace extends NamedLockspace implements OpenLockspace {
   /** Recent recovery events, for deduplication: the session may receive them again after a failover. */
   #recentEvents: readonly string[] = []
 
-  constructor(manager: SessionManager, space: string, { onRecovery }: OpenLockspaceOptions) {
+  constructor(context: LockspaceContext, { onRecovery }: OpenLockspaceOptions) {
     const assertOpen = (): void => {
       if (this.#isLeft) throw this.#leftError()
     }
-    super({ manager, space, assertOpen })
-    this.#manager = manager
-    this.#space = space
+    super({ ...context, assertOpen })
+    this.#manager = context.manager
+    this.#space = context.space
     this.#onRecovery = onRecovery && inContext(onRecovery)
   }
 

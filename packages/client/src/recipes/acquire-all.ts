@@ -15,10 +15,12 @@ import { checkedOptions } from '../base/check-options.ts'
 import { LockTimeoutError } from '../base/errors.ts'
 import { type Name, nameOf, resourceOf } from '../base/name.ts'
 import { deadline, eitherSignal, withTimeout } from '../base/waiting.ts'
+import { resultUnlessLost } from '../lock/body.ts'
+import { withDefaults } from '../lock/defaults.ts'
 import { limitHold } from '../lock/hold-limit.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
-import type { Lockspace } from '../lockspace/lockspace.ts'
+import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { runThrottled } from '../lockspace/throttled-call.ts'
 import { beginTask, runTask, watchCall } from '../session/running-tasks.ts'
 import { bodyAndOptions, type HoldOptions, holdChecks } from './arguments.ts'
@@ -69,12 +71,13 @@ export function acquireAll(
 }
 
 function inTurn<Result>(
-  lockspace: Lockspace,
+  space: Lockspace,
   names: readonly Name[],
   given: AcquireAllOptions,
   use: (all: LockSet) => Promise<Result>,
 ): Promise<Result> {
-  const options = checkedOptions(isAllOptions, given, 'a set of locks')
+  const [lockspace, defaults] = NamedLockspace.splitDefaults(space)
+  const options = withDefaults(checkedOptions(isAllOptions, given, 'a set of locks'), defaults)
   // The program may change its arguments while the call waits.
   const own = names.map((name) => (isUint8Array(name) ? Uint8Array.from(name) : name))
   const { mode, signal, timeoutMs, maxHoldMs, noDeadlockWait } = options
@@ -217,11 +220,7 @@ export function requestAll<Result>(
     return inTurn(lockspace, names, options, async (all) => {
       await using held = all
       const result = await runInsideRecipe(lockspace, held.locks, () => body(held))
-      for (const lock of held.locks) {
-        // `held` checks the lease. A lock that the body has unlocked is not lost.
-        if (!lock.held) lock.signal.throwIfAborted()
-      }
-      return result
+      return held.locks.reduce(resultUnlessLost<Result>, result)
     })
   })
 }

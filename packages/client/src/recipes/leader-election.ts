@@ -12,6 +12,7 @@ import { recipeLabels } from '@holdfast/lock-engine/internal'
 import { isShape, option } from '@holdfast/primitives/internal'
 import { waitByTimer } from '@holdfast/transport/internal'
 import { checkedOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
+import { LockLostError, SessionClosedError } from '../base/errors.ts'
 import type { Name } from '../base/name.ts'
 import {
   abortWith,
@@ -21,10 +22,13 @@ import {
   untilAbort,
   type WaitOptions,
 } from '../base/waiting.ts'
+import { lossOf, resultUnlessLost } from '../lock/body.ts'
+import { type LockspaceDefaults, withDefaults } from '../lock/defaults.ts'
 import type { Lock } from '../lock/lock.ts'
-import { json } from '../lock/values.ts'
+import type { ValueType } from '../lock/values.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
-import { DESPITE_DRAIN, type Drain } from '../manager/drain.ts'
+import { DESPITE_DRAIN } from '../manager/drain.ts'
+import type { SessionManager } from '../manager/session-manager.ts'
 import { watchCall } from '../session/running-tasks.ts'
 import { bodyAndOptions } from './arguments.ts'
 import { acquireNested, runInsideRecipe } from './nested-calls.ts'
@@ -76,14 +80,17 @@ export type FollowOptions = Pick<WaitOptions, 'signal' | 'noDeadlockWait'>
 /** An election among all programs that use the same lockspace and name. */
 export interface Election {
   /**
-   * Waits until this program is the leader, and runs `body`. The program stops leading when `body` has ended.
-   * Rejects with the error of `body`, and with `LockLostError` when the term ended first.
+   * Waits until this program is the leader, and runs `body`. After a lost term it waits until `body` has ended, and
+   * campaigns again. When `body` returns or throws within its term, the program resigns, and the call settles likewise.
+   *
+   * `close` stops the call, which then resolves with the result of `body`, or with `undefined`. A call after `close`
+   * rejects. `signal` prevents further campaigns, and `timeoutMs` limits each one.
    */
   lead<Result>(
     about: string,
     body: (term: Term) => Result | PromiseLike<Result>,
     options?: LeadOptions,
-  ): Promise<Result>
+  ): Promise<Result | undefined>
   /** The current leader; `undefined` while there is none. Does not wait for one. */
   leader(options?: FollowOptions): Promise<Leader | undefined>
   /**
@@ -104,69 +111,138 @@ export function leaderElection(
     about: string,
     options: LeadOptions,
     body: (term: Term) => Result | PromiseLike<Result>,
-  ): Promise<Result>
+  ): Promise<Result | undefined>
 } & Election {
   return new LockElection(lockspace, name)
 }
 
 const label = recipeLabels.election
 
-/** JSON has no `bigint`. */
-const termValue = json((value) => value as Record<keyof Leader, string>)
+const ABOUT_BYTES_MAX = 980
+const VALUE_BYTES_MAX = 1_024
+
+/** JSON, which all releases read. If escapes make that too long, the token and the bare text, with a space between. */
+const termValue: ValueType<Leader> = {
+  of({ token, about }) {
+    const asJson = Buffer.from(JSON.stringify({ token: String(token), about }))
+    return Uint8Array.from(
+      asJson.length <= VALUE_BYTES_MAX ? asJson : Buffer.from(`${token} ${about}`),
+    )
+  },
+  from(bytes) {
+    const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
+    const { token, about } = /^(?<token>\d+) (?<about>.*)$/s.exec(text)?.groups ?? JSON.parse(text)
+    return { token: BigInt(token), about }
+  },
+}
+
+type TermBody<Result> = (term: Term) => Result | PromiseLike<Result>
+
+interface Campaign<Result> {
+  readonly about: string
+  readonly body: TermBody<Result>
+  readonly options: LeadOptions
+  /** Called when the term is lost, and its body has ended. */
+  readonly onLoss?: () => void
+}
+
+/** One campaign and its term. Rejects with the error of `body`, and with `LockLostError` when the term ended first. */
+export async function leadOneTerm<Result>(
+  lockspace: Lockspace,
+  name: Name,
+  { about, body, options, onLoss }: Campaign<Result>,
+): Promise<Result> {
+  if (typeof about !== 'string') throw new TypeError('`about` must be a text, such as an address')
+  const size = Buffer.byteLength(about)
+  if (size > ABOUT_BYTES_MAX)
+    throw new RangeError(`\`about\` has at most ${ABOUT_BYTES_MAX} bytes, this one ${size}`)
+  const { stopOnAbort = false, ...limits } = options
+  const asked = { ...limits, mode: 'PW', useValue: true, label } as const
+  await using lock = await acquireNested(lockspace, name, asked)
+  const token = lock.token as bigint
+  const drain = NamedLockspace.contextOf(lockspace)?.manager.drain
+  const shutdowns = [stopOnAbort ? options.signal : undefined, drain?.signal]
+  const end = abortWith(new AbortController(), lock.signal)
+  const stop = (): void => end.abort(shutdowns.find((one) => one?.aborted)?.reason)
+  for (const shutdown of shutdowns) onAbort(shutdown, stop)
+  try {
+    await announce(lock, termValue.of({ token, about }))
+    lock.signal.throwIfAborted()
+    for (const shutdown of shutdowns) shutdown?.throwIfAborted()
+    const term = { token, about, signal: end.signal, assertLeading: () => lock.assertHeld() }
+    return resultUnlessLost(await runInsideRecipe(lockspace, [lock], () => body(term)), lock)
+  } catch (error) {
+    if (lossOf(lock)) onLoss?.()
+    throw error
+  } finally {
+    for (const shutdown of shutdowns) offAbort(shutdown, stop)
+    // The value stays while a program follows. It must not name a leader that has gone.
+    await lock.unlock({ invalidate: true }).catch(() => undefined)
+  }
+}
+
+/** True if the error only passes on the end of a term or of the session, as an `AbortError` does. */
+function isEnd(error: unknown): boolean {
+  const { name, cause } = Object(error)
+  const isOurs = (one: unknown): boolean => LockLostError.is(one) || SessionClosedError.is(one)
+  return isOurs(error) || isOurs(cause) || name === 'AbortError' || name === 'CanceledError'
+}
 
 class LockElection implements Election {
   readonly #lockspace: Lockspace
   readonly #name: Name
-  readonly #drain: Drain | undefined
+  readonly #defaults: LockspaceDefaults | undefined
+  readonly #manager: SessionManager | undefined
 
   constructor(lockspace: Lockspace, name: Name) {
-    this.#lockspace = lockspace
+    const [plain, defaults] = NamedLockspace.splitDefaults(lockspace)
+    this.#lockspace = plain
+    this.#defaults = defaults
     this.#name = name
-    this.#drain = NamedLockspace.contextOf(lockspace)?.manager.drain
+    this.#manager = NamedLockspace.contextOf(lockspace)?.manager
   }
 
   lead<Result>(
     about: string,
     first: LeadOptions | ((term: Term) => Result | PromiseLike<Result>),
     second?: typeof first,
-  ): Promise<Result> {
+  ): Promise<Result | undefined> {
     return watchCall(() => this.#lead(about, ...bodyAndOptions('lead', first, second)))
   }
 
+  /** Invariant: a campaign begins only when the body of the last term has ended. */
   async #lead<Result>(
     about: string,
-    body: (term: Term) => Result | PromiseLike<Result>,
+    body: TermBody<Result>,
     given: LeadOptions = {},
-  ): Promise<Result> {
+  ): Promise<Result | undefined> {
     const options = checkedOptions(isLeadOptions, given, 'an election')
-    // A text that is too long is refused now, and not after the wait.
-    termValue.of({ token: String(2n ** 64n), about })
-    const { stopOnAbort = false, ...limits } = options
-    const asked = { ...limits, mode: 'PW', useValue: true, label } as const
-    await using lock = await acquireNested(this.#lockspace, this.#name, asked)
-    const token = lock.token as bigint
-    const shutdowns = [stopOnAbort ? options.signal : undefined, this.#drain?.signal]
-    const end = abortWith(new AbortController(), lock.signal)
-    const stop = (): void => end.abort(shutdowns.find((one) => one?.aborted)?.reason)
-    const { signal } = end
-    for (const shutdown of shutdowns) onAbort(shutdown, stop)
-    try {
-      await announce(lock, termValue.of({ token: String(token), about }))
-      lock.signal.throwIfAborted()
-      for (const shutdown of shutdowns) shutdown?.throwIfAborted()
-      const term = { token, about, signal, assertLeading: () => lock.assertHeld() }
-      const result = await runInsideRecipe(this.#lockspace, [lock], () => body(term))
-      lock.assertHeld()
-      return result
-    } finally {
-      for (const shutdown of shutdowns) offAbort(shutdown, stop)
-      // The value stays while a program follows. It must not name a leader that has gone.
-      await lock.unlock({ invalidate: true }).catch(() => undefined)
+    // A call after `close` must reject, or a loop around it would spin.
+    const wasOpen = !this.#isClosing
+    for (;;) {
+      let isLost = false
+      const onLoss = (): void => {
+        isLost = true
+      }
+      try {
+        return await leadOneTerm(this.#lockspace, this.#name, { about, body, options, onLoss })
+      } catch (error) {
+        if (wasOpen && this.#isClosing && isEnd(error)) return undefined
+        if (!isLost || this.#isClosing || options.signal?.aborted) throw error
+        // A body may fail in any way once its term is lost, as when its database refuses the token.
+        if (!isEnd(error)) this.#manager?.onCallbackError(error)
+      }
     }
   }
 
+  get #isClosing(): boolean {
+    const drain = this.#manager?.drain
+    return drain !== undefined && (drain.hasBegun || drain.isOver)
+  }
+
   async leader(options: FollowOptions = {}): Promise<Leader | undefined> {
-    await using lock = await this.#lockAsFollower(options)
+    const own = checkedOptions<WaitOptions>(isWaitOptions, options, 'an election')
+    await using lock = await this.#lockAsFollower(withDefaults(own, this.#defaults, ['timeoutMs']))
     return leaderIn(lock)
   }
 
@@ -205,7 +281,7 @@ class LockElection implements Election {
       ...asked,
       ...{ [DESPITE_DRAIN]: true },
     })
-    this.#drain?.ignored.add(lock.handle)
+    this.#manager?.drain.ignored.add(lock.handle)
     return lock
   }
 }
@@ -221,7 +297,5 @@ async function announce(lock: Lock, value: Uint8Array): Promise<void> {
 
 function leaderIn(lock: Lock): Leader | undefined {
   const reading = lock.read(termValue)
-  if (reading.state !== 'valid') return undefined
-  const { token, about } = reading.value
-  return { token: BigInt(token), about }
+  return reading.state === 'valid' ? reading.value : undefined
 }

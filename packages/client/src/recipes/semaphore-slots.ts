@@ -3,6 +3,7 @@
 import { permitLabel, permitRange } from '@holdfast/lock-engine/internal'
 import type { Name } from '../base/name.ts'
 import type { WaitOptions } from '../base/waiting.ts'
+import type { LockspaceDefaults } from '../lock/defaults.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { INNER_TRY } from '../lock/traces.ts'
@@ -17,12 +18,15 @@ const QUERIES_MAX = 64
 
 export class Slots {
   readonly lockspace: Lockspace
+  readonly defaults: LockspaceDefaults | undefined
   readonly name: string
   readonly size: number
   #names: readonly string[] | undefined
 
   constructor(lockspace: Lockspace, name: string, size: number) {
-    this.lockspace = lockspace
+    const [plain, defaults] = NamedLockspace.splitDefaults(lockspace)
+    this.lockspace = plain
+    this.defaults = defaults
     this.name = name
     this.size = size
   }

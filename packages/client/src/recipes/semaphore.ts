@@ -16,6 +16,7 @@ import { checkedOptions, rejecting } from '../base/check-options.ts'
 import { LockTimeoutError } from '../base/errors.ts'
 import { resourceOf } from '../base/name.ts'
 import { deadline, type WaitOptions } from '../base/waiting.ts'
+import { withDefaults } from '../lock/defaults.ts'
 import { partsOf } from '../lock/joint-lock.ts'
 import type { Lock } from '../lock/lock.ts'
 import { traceFailure } from '../lock/traces.ts'
@@ -173,8 +174,8 @@ function fail({ lockspace, name }: Slots, limits: WaitOptions, error: unknown): 
   return traceFailure(lockspace.name, name, limits, withCallerStack(error, limits.signal))
 }
 
-function checked({ name, size }: Slots, given: SlotOptions): SlotOptions {
-  const options = checkedOptions(isSlotOptions, given, 'a slot')
+function checked({ name, size, defaults }: Slots, given: SlotOptions): SlotOptions {
+  const options = withDefaults(checkedOptions(isSlotOptions, given, 'a slot'), defaults)
   if ((options.weight ?? 1) <= size) return options
   throw new TypeError(`weight: ${options.weight} is more than the ${size} slots of ${name}`)
 }

@@ -1,4 +1,5 @@
 import { ContextAbortController, unlessGenerator } from '../base/callbacks.ts'
+import { errorOfBody, resultUnlessLost } from '../lock/body.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { LockRecord } from '../lock/lock-record.ts'
 import { beginTask, callIn, endTask, type Task } from '../session/running-tasks.ts'
@@ -82,6 +83,8 @@ export async function runUnderLock(
     try {
       const web = new WebLock(request, signal, lock)
       return unlessGenerator(await callIn(this, () => runCallback(request, web), undefined))
+    } catch (error) {
+      throw errorOfBody(error, [])
     } finally {
       endTask(this)
       const queued = earlier.thief()
@@ -94,9 +97,7 @@ export async function runUnderLock(
   }
   try {
     running = run.call(beginTask([lock]))
-    const result = await Promise.race([breaking, running])
-    lock.assertHeld()
-    return result
+    return resultUnlessLost(await Promise.race([breaking, running]), lock)
   } finally {
     await Promise.race([breaking, earlier.query()]).catch(() => undefined)
   }

@@ -168,8 +168,9 @@ export async function redeem(
     // The lock keeps the owner that it has, so that of the lockspace does not count.
     const { owner: _, ...ownerless } = context
     const terms = {
-      ...checked,
+      // An `Infinity` of the call must reach `acquire`, which knows the defaults, too.
       ...given,
+      ...checked,
       mode,
       redeem: isReserved ? params.id + endedByClient : params.id,
     }

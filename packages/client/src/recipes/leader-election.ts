@@ -84,7 +84,7 @@ export interface Election {
    * campaigns again. When `body` returns or throws within its term, the program resigns, and the call settles likewise.
    *
    * `close` stops the call, which then resolves with the result of `body`, or with `undefined`. A call after `close`
-   * rejects. `signal` prevents further campaigns, and `timeoutMs` limits each one.
+   * rejects. `signal` and `reconnect: false` prevent further campaigns, and `timeoutMs` limits each one.
    */
   lead<Result>(
     about: string,
@@ -228,7 +228,8 @@ class LockElection implements Election {
         return await leadOneTerm(this.#lockspace, this.#name, { about, body, options, onLoss })
       } catch (error) {
         if (wasOpen && this.#isClosing && isEnd(error)) return undefined
-        if (!isLost || this.#isClosing || options.signal?.aborted) throw error
+        const isOver = this.#isClosing || this.#manager?.reconnect === false
+        if (!isLost || isOver || options.signal?.aborted) throw error
         // A body may fail in any way once its term is lost, as when its database refuses the token.
         if (!isEnd(error)) this.#manager?.onCallbackError(error)
       }

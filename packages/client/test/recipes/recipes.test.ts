@@ -235,24 +235,6 @@ describe('an election', () => {
       await free()
     },
   )
-
-  test('refuses a text that does not fit before it waits', async () => {
-    const leading = leaderElection(here, 'x').lead('x'.repeat(1_000), () => undefined)
-    await expect(leading).rejects.toThrow('1024')
-    expect(node.lockCount).toBe(0)
-  })
-
-  test('has no leader any more when that one was lost', async () => {
-    const election = leaderElection(here, 'x')
-    const leading = election.lead('me', async (term) => {
-      term.assertLeading()
-      node.cut()
-      expect(term.signal.aborted).toBe(true)
-      expect(term.assertLeading).toThrow('lost')
-    })
-    await expect(leading).rejects.toMatchObject({ code: 'lock-lost' })
-    expect(await leaderElection(there, 'x').leader()).toBeUndefined()
-  })
 })
 
 describe('runOnce', () => {

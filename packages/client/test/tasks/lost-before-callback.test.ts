@@ -1,6 +1,7 @@
 /** A lock can be lost between its grant and the moment at which the caller gets it. */
 import { expect, test } from 'vitest'
-import { leaderElection, semaphore } from '../../src/recipes/index.ts'
+import { leadOneTerm } from '../../src/internal.ts'
+import { semaphore } from '../../src/recipes/index.ts'
 import { createEngineNode } from '../support/engine-node.ts'
 import { setting, turn } from '../support/setting.ts'
 
@@ -24,7 +25,7 @@ test.each([
 
 test.each([
   ['request', 1, (space, body) => space.request('x', body)],
-  ['lead', 4, (space, body) => leaderElection(space, 'x').lead('me', body)],
+  ['lead', 4, (space, body) => leadOneTerm(space, 'x', { about: 'me', body, options: {} })],
 ])('%s starts no callback when the loss follows the grant at once', async (_, grants, call) => {
   const { node, cluster } = await setting()
   let hasRun = false

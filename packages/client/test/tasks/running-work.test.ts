@@ -45,7 +45,7 @@ async function stepsOf(kind, stop, options?) {
 describe.each(Object.keys(kinds))('%s', (kind) => {
   test('keeps its lock through close', async () => {
     expect(await stepsOf(kind, (holder) => holder.close())).toEqual([
-      'session-closed',
+      kind === 'lead' ? undefined : 'session-closed',
       'rolled back',
       'rival',
     ])

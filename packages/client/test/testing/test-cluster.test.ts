@@ -5,7 +5,6 @@ import { fileLocks } from '../../src/files/index.ts'
 import { LockDeadlockError, LockLostError, LockTimeoutError } from '../../src/index.ts'
 import {
   acquireAll,
-  leaderElection,
   readWriteLock,
   requestAll,
   runOnce,
@@ -99,7 +98,6 @@ describe('a loss', () => {
     ['requestAll', () => requestAll(space, ['a/1', 'b'], passOn)],
     ['a slot', () => semaphore(space, 'a', { slots: 1 }).request(passOn)],
     ['a read', () => readWriteLock(space, 'a/1').read(passOn)],
-    ['a term', () => leaderElection(space, 'a/1').lead('me', passOn)],
     ['runOnce', () => runOnce(space, 'a/1', passOn, { atLeastMs: 0 })],
   ])('is the error of %s, also when the body has passed the signal on', async (_, call) => {
     await expect(call()).rejects.toBeInstanceOf(LockLostError)

@@ -33,17 +33,17 @@ type message struct {
 	Notify     bool    `json:"notify,omitempty"`
 	Alone      bool    `json:"alone,omitempty"`
 
-	Holds       string  `json:"holds,omitempty"`
-	Slots       *int    `json:"slots,omitempty"`
-	Weight      *int    `json:"weight,omitempty"`
-	About       string  `json:"about,omitempty"`
-	Known       *uint64 `json:"known,omitempty,string"`
-	AtLeastMs   *int64  `json:"atLeastMs,omitempty"`
-	DueAt       int64   `json:"dueAt,omitempty"`
-	TakeOver    bool    `json:"takeOver,omitempty"`
-	LeaveMark   bool    `json:"leaveMark,omitempty"`
-	ReturnEarly bool    `json:"returnEarly,omitempty"`
-	Done        bool    `json:"done,omitempty"`
+	Holds     string  `json:"holds,omitempty"`
+	Slots     *int    `json:"slots,omitempty"`
+	Weight    *int    `json:"weight,omitempty"`
+	About     string  `json:"about,omitempty"`
+	Known     *uint64 `json:"known,omitempty,string"`
+	EveryMs   *int64  `json:"everyMs,omitempty"`
+	Tick      string  `json:"tick,omitempty"`
+	AtLeastMs *int64  `json:"atLeastMs,omitempty"`
+	DueAt     int64   `json:"dueAt,omitempty"`
+	TakeOver  bool    `json:"takeOver,omitempty"`
+	Done      bool    `json:"done,omitempty"`
 
 	Inferred bool `json:"inferred,omitempty"`
 	Scoped   bool `json:"scoped,omitempty"`

@@ -114,9 +114,25 @@ func TestAFailedJobReturnsAtOnceAndIsNotRepeated(t *testing.T) {
 	equal(t, ran, false)
 }
 
+func TestAJobRunsOnceForItsPeriodOrTick(t *testing.T) {
+	a, b := twoClients(t)
+	now := time.Now()
+	for _, options := range []RunOnceOptions{
+		{Every: time.Hour, DueAt: now}, {Every: time.Hour, DueAt: now.Add(time.Hour)}, {Tick: "2027-01"}, {Tick: "2027-02"},
+	} {
+		for _, client := range []*Client{a, b} {
+			ran, err := client.RunOnce(background, t.Name(), options, nothing)
+			must(t, err)
+			equal(t, ran, client == a)
+		}
+	}
+	_, err := a.RunOnce(background, t.Name(), RunOnceOptions{Every: time.Hour, Tick: "a"}, nothing)
+	is(t, err, ErrRefused)
+}
+
 func TestOnlyAFailedJobIsTakenOver(t *testing.T) {
 	a, b := twoClients(t)
-	options, failure := RunOnceOptions{AtLeast: time.Hour, TakeOver: true, ReturnEarly: true}, errors.New("failed")
+	options, failure := RunOnceOptions{AtLeast: time.Hour, TakeOver: true}, errors.New("failed")
 	ran, err := a.RunOnce(background, t.Name(), options, func(context.Context, *Lock) error { return failure })
 	is(t, err, failure)
 	equal(t, ran, true)
@@ -172,7 +188,7 @@ func TestRecipesAreSharedWithNode(t *testing.T) {
 	must(t, err)
 	must(t, client.WithLock(background, "until Go leads", &Options{Space: scope.Space}, nothing))
 
-	options := RunOnceOptions{Space: scope.Space, AtLeast: time.Hour, ReturnEarly: true}
+	options := RunOnceOptions{Space: scope.Space, AtLeast: time.Hour}
 	for name, want := range map[string]bool{"run by Node": false, "run by Go": true} {
 		ran, err := client.RunOnce(background, name, options, nothing)
 		must(t, err)

@@ -24,34 +24,52 @@ func (c *Client) WithLock(ctx context.Context, name string, options *Options, wo
 	return lock.runAndRelease(ctx, work, message{})
 }
 
-// RunOnceOptions say how other programs are kept from starting a job.
+// RunOnceOptions name the run of a job. Set one of Every, Tick and AtLeast.
+// With none, the others stay away only while the job runs.
 type RunOnceOptions struct {
-	// AtLeast is for how long after its start nobody else starts the job. Make it
-	// twice the skew of the clocks or more, and less than the time between runs.
+	// Every runs the job once in each period of this length, however often it is
+	// called. Periods count from 1970 in UTC.
+	Every time.Duration
+	// Tick runs the job once for each value: a name such as "2027-01", or the
+	// planned time as [time.RFC3339].
+	Tick string
+	// AtLeast is for a job without a schedule: no other run starts within this time.
 	AtLeast time.Duration
 	// Space is the lockspace. The default is "default".
 	Space string
-	// DueAt is when the timer was due. The default is now.
+	// DueAt is the time of the call for Every or AtLeast. The default is now.
 	DueAt time.Time
 	// TakeOver makes the others wait. One starts the job again if it fails or its program dies.
 	TakeOver bool
-	// ReturnEarly returns with the end of the job, not after AtLeast.
+	// Deprecated: RunOnce always returns with the end of the job.
 	ReturnEarly bool
 }
 
-// RunOnce runs a job, unless another program runs it or has started it less
-// than AtLeast ago, whatever has become of that program. Only TakeOver repeats
-// a job. It reports whether the job ran here, with the errors of
-// [Client.WithLock], and returns at once when the job fails. It fails with
-// [ErrTooLate] when no node could grant within half of AtLeast after DueAt, or
-// the marker was not stored within all of it. There AtLeast counts as 2 s or more.
-func (c *Client) RunOnce(ctx context.Context, name string, o RunOnceOptions, job Work) (ran bool, err error) {
-	if o.DueAt.IsZero() {
-		o.DueAt = time.Now()
+// request passes on all that is set, so that the agent refuses what conflicts.
+func (o RunOnceOptions) request(name string) message {
+	m, every, atLeast := named("run-once", o.Space, name), o.Every.Milliseconds(), o.AtLeast.Milliseconds()
+	m.Tick, m.TakeOver, m.Scoped = o.Tick, o.TakeOver, true
+	if o.Every != 0 {
+		m.EveryMs = &every
 	}
-	m, atLeast := named("run-once", o.Space, name), o.AtLeast.Milliseconds()
-	m.AtLeastMs, m.DueAt, m.Scoped = &atLeast, o.DueAt.UnixMilli(), true
-	m.TakeOver, m.LeaveMark, m.ReturnEarly = o.TakeOver, true, o.ReturnEarly
+	if o.AtLeast != 0 || o.Every == 0 && o.Tick == "" {
+		m.AtLeastMs = &atLeast
+	}
+	if !o.DueAt.IsZero() {
+		m.DueAt = o.DueAt.UnixMilli()
+	} else if o.Tick == "" {
+		m.DueAt = time.Now().UnixMilli()
+	}
+	return m
+}
+
+// RunOnce runs a job once for its period or tick, whatever becomes of the
+// program that has begun it. Only TakeOver repeats a job. When the job has ended,
+// it reports whether that was here, with the errors of [Client.WithLock]. While
+// the cluster is away it waits: to the end of the period, an hour for a tick, or
+// half of AtLeast, and at least 30 s. Then it fails with [ErrTooLate].
+func (c *Client) RunOnce(ctx context.Context, name string, o RunOnceOptions, job Work) (ran bool, err error) {
+	m := o.request(name)
 	lock, err := c.acquire(ctx, name, m)
 	deadline, isLimited := ctx.Deadline()
 	if _, isLate := err.(*timeout); isLate && (!isLimited || time.Now().Before(deadline)) {

@@ -89,6 +89,16 @@ test('a job runs once, also when its program exits', async () => {
   await ends(other.call('run-once', job('late', { dueAt: 1 })), 'timed-out')
 })
 
+test('a job runs once for its period or tick, in any language', async () => {
+  const [{ call }, dueAt] = [await programOf(agent), Date.now()]
+  for (const [at, once] of [{ everyMs: 60_000, dueAt }, { tick: '2027-01' }].entries()) {
+    await ends(call('run-once', { lock: 1 + at, name: 'named', ...once }), 'granted')
+    await ends(call('unlock', { lock: 1 + at, done: true }), 'unlocked')
+    expect(await runOnce(space, 'named', once, () => 1)).toBe(false)
+  }
+  await ends(call('run-once', { lock: 3, name: 'named', everyMs: 1, tick: 'a' }), 'refused')
+})
+
 test.for([true, false])('only a job that is not done is taken over: done %s', async (done) => {
   const [{ call }, name] = [await programOf(agent), `job-${done}`]
   const options = { atLeastMs: 0, takeOver: true }

@@ -2,6 +2,8 @@
 
 import asyncio
 import os
+import time
+from datetime import datetime, timedelta, timezone
 
 import pytest
 from conftest import PATIENCE, attempt, in_thread, output
@@ -93,6 +95,21 @@ def test_a_job_runs_once(holdfast_kit, again):
     with pytest.raises(TypeError, match="finish the work"):
         run_once("lazy", lambda _: (yield), **options)
     assert run_once("short", id, at_least=0.05)
+
+
+def test_a_job_runs_once_for_its_period_or_tick(holdfast_kit):
+    now, noon = time.time(), datetime(2031, 1, 1, 12, tzinfo=timezone.utc)
+    for first, again in [
+        ({"every": 3600, "due_at": now}, {"every": timedelta(hours=1), "due_at": now}),
+        ({"every": 3600, "due_at": now + 3600}, {"every": 3600, "due_at": now + 3600}),
+        ({"tick": noon}, {"tick": "2031-01-01T13:00+01:00"}),
+        ({"tick": noon.date()}, {"tick": "2031-01-01"}),
+    ]:
+        assert run_once("job", id, **first)
+        assert not run_once("job", pytest.fail, **again)
+    for wrong in [{}, {"every": 1, "tick": 1}, {"tick": ""}, {"every": 1, "return_early": True}]:
+        with pytest.raises(TypeError):
+            run_once("job", pytest.fail, **wrong)
 
 
 def test_a_failed_job_raises_at_once_and_stays_marked(holdfast_kit):

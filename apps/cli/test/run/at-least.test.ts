@@ -80,7 +80,20 @@ test.each([[[]], [['-w', '1h']]])('a second command skips, and does not wait: %j
   await first.ended
 })
 
+test.each(['--every=30d', '--tick=2027-01'])('%s runs once, and keeps no lock', async (flag) => {
+  const start = () => cluster.holdfast(['run', flag, flag.slice(2, 6), 'echo', 'ran']).ended
+  expect(await start()).toMatchObject({ code: 0, stdout: 'ran\n' })
+  expect(await start()).toMatchObject({ code: 75, stderr: expect.stringContaining('has run') })
+  expect((await holdfast('release', flag.slice(2, 6), '--force', '--yes')).code).toBe(0)
+  expect(await start()).toMatchObject({ code: 0, stdout: 'ran\n' })
+})
+
+test.each([['--every=1d', '--tick=a'], ['--every=0'], ['--tick='], ['--every=1d', '-s']])(
+  '%s is refused as a job',
+  async (...flags) => expect((await holdfast('run', ...flags, 'a', 'true')).code).toBe(64),
+)
+
 test.each(['-s', '--slots=2', '--range=0-9', '--mode=PW'])('%s is refused', async (flag) => {
   const { code, stderr } = await holdfast('run', flag, '--at-least', '1m', 'part', 'true')
-  expect([code, stderr]).toEqual([64, expect.stringContaining('--at-least runs one job')])
+  expect([code, stderr]).toEqual([64, expect.stringContaining('has a whole, exclusive lock')])
 })

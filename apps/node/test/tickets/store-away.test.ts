@@ -7,8 +7,7 @@ import { runOnce } from '@holdfast/client/recipes'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { createNode } from '../../src/index.ts'
 
-/** The store stops answering. A write that it has taken lands when it is back. */
-async function startWithStoreAway(outageMs: number) {
+function gatedStore() {
   let [record, gate] = [undefined, Promise.resolve()]
   const store = {
     description: randomUUID(),
@@ -22,6 +21,12 @@ async function startWithStoreAway(outageMs: number) {
       return true
     },
   }
+  return { store, awayUntil: (back) => (gate = back) }
+}
+
+/** The store stops answering. A write that it has taken lands when it is back. */
+async function startWithStoreAway(outageMs: number) {
+  const { store, awayUntil } = gatedStore()
   const times = { outageMs, aloneMs: outageMs, quickStart: true }
   const node = await createNode({ store, listen: { port: 0 }, ...times })
   const back = Promise.withResolvers()
@@ -29,30 +34,47 @@ async function startWithStoreAway(outageMs: number) {
   const space = (await node.connect()).lockspace('s')
   await space.request('ready', () => undefined)
   const witness = await space.acquire('witness')
-  gate = back.promise
-  const run = (job, atLeastMs) => runOnce(space, 'job', job, { atLeastMs, returnEarly: true })
+  awayUntil(back.promise)
+  const run = (job, options) => runOnce(space, 'job', job, options)
   return { run, witness, comeBack: back.resolve }
 }
 
-test('it waits for more than half of `atLeastMs`', async () => {
-  const [{ run, comeBack }, job] = [await startWithStoreAway(3_600_000), vi.fn()]
-  const running = run(job, 6_000)
-  await delay(3_500)
-  expect(job).not.toHaveBeenCalled()
-  comeBack()
-  expect([await running, await run(job, 6_000)]).toEqual([true, false])
+test.for([{ atLeastMs: 1_000 }, { everyMs: 1_000 }])(
+  'it waits for longer than its %o',
+  async (name) => {
+    const [{ run, comeBack }, job] = [await startWithStoreAway(3_600_000), vi.fn()]
+    const options = { ...name, dueAt: Date.now() }
+    const running = run(job, options)
+    await delay(2_500)
+    expect(job).not.toHaveBeenCalled()
+    comeBack()
+    expect([await running, await run(job, options)]).toEqual([true, false])
+  },
+)
+
+test('it fails when its period is over', async () => {
+  const { run } = await startWithStoreAway(3_600_000)
+  const late = run(expect.unreachable, { everyMs: 1_000, dueAt: Date.now() - 28_000 })
+  await expect(late).rejects.toThrow('has not confirmed')
+  await expect(late).rejects.toThrow(LockTimeoutError)
 })
 
-test('it fails when its marker would have expired', async () => {
-  const { run } = await startWithStoreAway(3_600_000)
-  await expect(run(expect.unreachable, 2_000)).rejects.toThrow(LockTimeoutError)
+test('it waits out the start-up delay of a new cluster, and runs each job once', async () => {
+  const node = await createNode({ store: gatedStore().store, listen: { port: 0 } })
+  onTestFinished(() => node.close())
+  const [space, dueAt] = [(await node.connect()).lockspace('s'), Date.now()]
+  const names = [{ atLeastMs: 4_000, dueAt }, { everyMs: 1_000, dueAt }, { tick: dueAt }]
+  const runAll = () => Promise.all(names.map((name, at) => runOnce(space, `${at}`, name, String)))
+  expect(await runAll()).toEqual([true, true, true])
+  expect(Date.now() - dueAt).toBeGreaterThan(2_000)
+  expect(await runAll()).toEqual([false, false, false])
 })
 
 test('it outlasts the loss of all locks', { timeout: 120_000 }, async () => {
   const [{ run, witness, comeBack }, job] = [await startWithStoreAway(5_000), vi.fn()]
-  const running = run(job, 600_000)
+  const running = run(job, { tick: 'a' })
   await expect.poll(() => witness.held, { timeout: 30_000 }).toBe(false)
   comeBack()
-  expect([await running, await run(job, 600_000)]).toEqual([true, false])
+  expect([await running, await run(job, { tick: 'a' })]).toEqual([true, false])
   expect(job).toHaveBeenCalledOnce()
 })

@@ -126,11 +126,13 @@ export const FORMS: ReadonlyMap<unknown, Form> = new Map(
     }),
     'in-use': form(['call', 'slots'], { ...recipe, nameHex: hex, slots: count }),
     lead: form(NUMBERS, { ...recipe, nameHex: hex, ...nesting, scoped: flag, about: text }),
-    'run-once': form([...NUMBERS, 'atLeastMs', 'dueAt'], {
+    'run-once': form(NUMBERS, {
       ...recipe,
       nameHex: hex,
       ...nesting,
       scoped: flag,
+      everyMs: count,
+      tick: text,
       atLeastMs: count,
       dueAt: count,
       takeOver: flag,

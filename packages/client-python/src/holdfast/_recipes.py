@@ -6,6 +6,7 @@ import json
 import math
 import time
 from collections.abc import Awaitable, Callable
+from datetime import date, timedelta
 
 from ._block import Block
 from ._decorator import is_future, runner_of_result
@@ -18,6 +19,8 @@ SLOTS_MAX = 1000
 ABOUT_MAX = 980
 #: An election and a run have no call that only tries. They get this long for their round trips.
 LEAST_WAIT = 0.5
+#: With `take_over`, the end of a job waits so much longer for its marker.
+MARKER_WITHIN = 60.0
 
 
 class semaphore(Block):
@@ -85,16 +88,36 @@ class Run(_Queued):
         name: str | bytes,
         space: str | bytes,
         timeout: float | None,
-        at_least: float,
+        every: float | timedelta | None,
+        tick: str | int | date | None,
+        at_least: float | None,
         due_at: float | None,
-        **flags: bool | None,
+        take_over: bool,
+        *always_on: bool | None,
     ) -> None:
         super().__init__(name, space, timeout)
-        check_seconds(at_least, "time of at_least")
+        if [every, tick, at_least].count(None) != 2:
+            raise TypeError("a job needs exactly one of `every`, `tick` and `at_least`")
+        if tick is not None and due_at is not None:
+            raise TypeError("`due_at` does not go with `tick`: leave it out")
+        if any(flag is not None and (at_least is None or not flag) for flag in always_on):
+            raise TypeError("`leave_mark` and `return_early` are always on: leave them out")
+        fields: dict[str, object] = {"takeOver": take_over}
+        if every is not None:
+            seconds = every.total_seconds() if isinstance(every, timedelta) else every
+            check_seconds(seconds, "period of every")
+            if seconds < 0.001:
+                raise ValueError("the period of every is a millisecond or more")
+            fields["everyMs"] = round(seconds * 1000)
+        if at_least is not None:
+            check_seconds(at_least, "time of at_least")
+            fields["atLeastMs"] = math.ceil(at_least * 1000)
+        if tick is None:
+            fields["dueAt"] = int((time.time() if due_at is None else due_at) * 1000)
+        else:
+            fields["tick"] = _text_of_tick(tick)
         Run.count += 1
-        self._at_least = at_least
-        due = int((time.time() if due_at is None else due_at) * 1000)
-        self._fields = json.dumps({"atLeastMs": math.ceil(at_least * 1000), "dueAt": due, **flags})
+        self._fields = json.dumps(fields)
 
     def _request(self) -> str:
         return f'"kind":"run-once"{self._resource},{self._fields[1:-1]}'
@@ -103,32 +126,41 @@ class Run(_Queued):
         self, kind: type[BaseException] | None, more: str = "", within: float = UNLOCK_WITHIN
     ) -> Steps[None]:
         is_interrupt = kind is not None and not issubclass(kind, Exception)
-        within = 0 if is_interrupt else within + self._at_least
+        within = 0 if is_interrupt else within + MARKER_WITHIN
         return super()._leave(kind, more if kind else ',"done":true', within)
+
+
+def _text_of_tick(tick: object) -> str:
+    if isinstance(tick, date):
+        return tick.isoformat()
+    if isinstance(tick, (str, int)) and tick != "":
+        return str(tick)
+    raise TypeError(f"a tick is a date, a datetime, an int or a text, not {tick!r}")
 
 
 def run_once(
     name: str | bytes,
     job: Callable[[Held], object],
     *,
-    at_least: float,
+    every: float | timedelta | None = None,
+    tick: str | int | date | None = None,
+    at_least: float | None = None,
     due_at: float | None = None,
     take_over: bool = False,
-    leave_mark: bool | None = True,
-    return_early: bool = False,
+    leave_mark: bool | None = None,
+    return_early: bool | None = None,
     space: str | bytes = "default",
     timeout: float | None = None,
 ) -> bool:
-    """Runs the job, unless it runs elsewhere or has started less than `at_least` seconds ago.
+    """Runs the job once in each period of `every` seconds, or once for each `tick`.
 
-    That holds whatever has become of the other program: only `take_over` repeats a job.
-    Returns whether it ran here, and without `return_early` only after `at_least`.
-    An error of the job is raised at once.
+    That holds whatever becomes of the program that has begun it: only `take_over` repeats a job.
+    Returns whether it ran here, as soon as it has ended. An error of the job is raised at once.
     """
-    flags = {"takeOver": take_over, "leaveMark": leave_mark, "returnEarly": return_early}
+    terms = (every, tick, at_least, due_at, take_over, leave_mark, return_early)
     held = None
     try:
-        with Run(name, space, timeout, at_least, due_at, **flags) as held:
+        with Run(name, space, timeout, *terms) as held:
             _check_finished(job(held))
     except LockBusy as error:
         if held is not None or not error._is_denied:
@@ -140,19 +172,21 @@ async def run_once_async(
     name: str | bytes,
     job: Callable[[AsyncHeld], Awaitable[object]],
     *,
-    at_least: float,
+    every: float | timedelta | None = None,
+    tick: str | int | date | None = None,
+    at_least: float | None = None,
     due_at: float | None = None,
     take_over: bool = False,
-    leave_mark: bool | None = True,
-    return_early: bool = False,
+    leave_mark: bool | None = None,
+    return_early: bool | None = None,
     space: str | bytes = "default",
     timeout: float | None = None,
 ) -> bool:
     """As `run_once`, for a job that is awaited."""
-    flags = {"takeOver": take_over, "leaveMark": leave_mark, "returnEarly": return_early}
+    terms = (every, tick, at_least, due_at, take_over, leave_mark, return_early)
     held = None
     try:
-        async with Run(name, space, timeout, at_least, due_at, **flags) as held:
+        async with Run(name, space, timeout, *terms) as held:
             _check_finished(await job(held))
     except LockBusy as error:
         if held is not None or not error._is_denied:

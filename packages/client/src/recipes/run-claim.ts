@@ -1,9 +1,9 @@
 /**
- * Decides which program runs a job, for `runOnce` and `holdfast run --at-least`.
+ * Decides which program runs a job, for `runOnce` and `holdfast run`.
  *
  * Invariant: a job begins only when its marker is committed, and when its program has held the job's lock ever since
- * it saw, in time, that there was no marker. *In time* is within half of a marker's life after `dueAt`. The other
- * half covers the clock skew, so the marker of an earlier run cannot have expired by then.
+ * it saw, in time, that there was no marker. *In time* is within the `claimMs` of its plan, so the marker of
+ * an earlier run cannot have expired by then.
  */
 
 import { recipeLabels } from '@holdfast/lock-engine/internal'
@@ -25,9 +25,8 @@ import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import type { LockspaceContext } from '../lockspace/lockspace-context.ts'
 import { repeatInAnySession } from '../session/queries.ts'
 import { RunMarker } from './run-marker.ts'
+import { planRun, type RunName, type RunPlan } from './run-plan.ts'
 
-/** The shortest life of a marker, in ms. So a call has a second to reach a node, however short `atLeastMs` is. */
-const LIFE_MS_MIN = 2_000
 /** How long the locks of a lost session may remain in a working cluster, in ms: the longest lease, and a recovery. */
 const LINGER_MS = 15_000
 const RETRY_MS = 250
@@ -43,17 +42,6 @@ const FINAL_LOSSES: readonly LockLostError['reason'][] = ['revoked', 'asked', 'l
  */
 const abandonedBy = new WeakMap<object, Map<string, string>>()
 
-interface RunTerms extends WaitOptions {
-  readonly atLeastMs: number
-  readonly dueAt?: number
-  readonly leaveMark?: boolean
-}
-
-/** How long after its `dueAt` a call may learn that the job has not run, in ms. */
-export function timeToClaim(atLeastMs: number): number {
-  return atLeastMs === 0 ? Number.POSITIVE_INFINITY : Math.max(atLeastMs, LIFE_MS_MIN) / 2
-}
-
 /** The attempt of one program to run a job. */
 export class RunClaim {
   readonly marker: RunMarker | undefined
@@ -61,20 +49,18 @@ export class RunClaim {
   readonly name: Name
   /** What remains of the caller's own limits. */
   readonly timeLeft: () => WaitOptions
-  /** How long a marker lives, in ms. */
-  readonly lifeMs: number
+  readonly plan: RunPlan
   /** The time since the run was due, in ms. */
   readonly #ageMs: () => number
   readonly #context: LockspaceContext | undefined
   readonly #abandoned: Map<string, string>
   readonly #key: string
 
-  constructor(lockspace: Lockspace, name: Name, terms: RunTerms) {
-    const { atLeastMs, leaveMark = true } = terms
-    const { dueAt = timeoutClock.isReal() ? timeOfDay() : programDate() } = terms
-    const [realDueAt, calledAt] = [onRealClock(dueAt), performance.now()]
+  constructor(lockspace: Lockspace, name: Name, terms: RunName & WaitOptions) {
+    const { dueAt = dueNow(terms) } = terms
+    const [realDueAt, calledAt] = [onRealClock(dueAt), timeoutClock.now()]
     // The monotonic clock stops while the machine is suspended, and the wall clock may be set back.
-    this.#ageMs = () => Math.max(timeOfDay() - realDueAt, performance.now() - calledAt)
+    this.#ageMs = () => Math.max(timeOfDay() - realDueAt, timeoutClock.now() - calledAt)
     this.lockspace = lockspace
     this.name = name
     this.#context = NamedLockspace.contextOf(lockspace)
@@ -83,15 +69,15 @@ export class RunClaim {
     abandonedBy.set(connection, this.#abandoned)
     this.#key = JSON.stringify([this.#context?.space, nameOf(name)])
     this.timeLeft = deadline(terms)
-    this.lifeMs = 2 * timeToClaim(atLeastMs)
+    this.plan = planRun(terms, dueAt)
     // A timer may fire before its `dueAt`.
-    const forMs = this.lifeMs + Math.max(0, realDueAt - timeOfDay())
-    const isMarked = leaveMark && atLeastMs > 0
-    this.marker = isMarked ? new RunMarker(lockspace, name, { dueAt, atLeastMs, forMs }) : undefined
+    const lifeMs = this.plan.lifeMs + Math.max(0, realDueAt - timeOfDay())
+    const isMarked = terms.atLeastMs !== 0
+    this.marker = isMarked ? new RunMarker(lockspace, name, { ...this.plan, lifeMs }) : undefined
   }
 
   get isInTime(): boolean {
-    return this.#ageMs() < this.lifeMs / 2
+    return this.#ageMs() < this.plan.claimMs
   }
 
   /** The lock of the job, when the marker is set. `undefined` if the job runs or has run elsewhere. */
@@ -113,7 +99,7 @@ export class RunClaim {
   /** Removes the marker of an interrupted attempt, in case it was committed. */
   async #withdraw(id: string): Promise<void> {
     const { manager, space } = this.#context as LockspaceContext
-    await withTimeout(this.#limits(this.lifeMs / 2), this.tooLate.bind(this), (signal) =>
+    await withTimeout(this.#limits(this.plan.claimMs), this.tooLate.bind(this), (signal) =>
       repeatInAnySession(
         () => manager.next(signal),
         (session) => unreserve(session, space, id, signal),
@@ -142,18 +128,21 @@ export class RunClaim {
   /** False if a marker is there already. */
   async #mark(lock: Lock, id: string): Promise<boolean> {
     const signal = eitherSignal(this.timeLeft().signal, lock.signal)
-    if (await this.marker?.isSet({ ...this.#limits(this.lifeMs / 2), signal })) return false
+    if (await this.marker?.isSet({ ...this.#limits(this.plan.claimMs), signal })) return false
     if (!this.isInTime) throw this.tooLate()
-    // The lock keeps the others away now, so the store may take until the marker would have expired.
-    await this.marker?.set(lock, () => ({ ...this.#limits(this.lifeMs), signal }), id)
+    await this.marker?.compact(lock)
+    await this.marker?.set(lock, () => ({ ...this.#limits(this.plan.commitMs), signal }), id)
     lock.assertHeld()
     return true
   }
 
   /** The lock, if it is free and the call is not too late for it. */
   async tryInTime(params: AcquireOptions = {}): Promise<Lock | undefined> {
+    // A job that reads the date must see that of its period. Timers round down.
+    const earlyMs = (this.plan.earlyMs ?? 0) - this.#ageMs()
+    if (earlyMs > 0 && timeoutClock.isReal()) await delay(earlyMs + 2)
     if (!this.isInTime) throw this.tooLate()
-    const options = { ...params, ...this.#limits(this.lifeMs / 2), label: recipeLabels.runOnce }
+    const options = { ...params, ...this.#limits(this.plan.claimMs), label: recipeLabels.runOnce }
     const lock = await this.lockspace.tryAcquire(this.name, options)
     // After a stall, a process receives its grant before its timers fire.
     if (lock === undefined || this.isInTime) return lock
@@ -170,9 +159,14 @@ export class RunClaim {
 
   tooLate(): Error {
     const resource = resourceOf({ space: this.lockspace.name, name: this.name })
-    const why = 'the call is too late for its `atLeastMs`, so the job may have run elsewhere'
+    const why = 'the call is too late for its run, so the job may have run elsewhere'
     return new LockTimeoutError({ resource, mode: 'EX' }, why)
   }
+}
+
+/** Periods follow the date that the program sees. A frozen date must not block a real cluster's `atLeastMs` for good. */
+function dueNow({ everyMs }: RunName): number {
+  return everyMs === undefined && timeoutClock.isReal() ? timeOfDay() : programDate()
 }
 
 function programDate(): number {

@@ -1,14 +1,14 @@
 /**
  * Runs a job on only one machine, when a timer starts it on all of them.
  *
- *     schedule('0 3 * * *', () => runOnce(lockspace, 'nightly', { atLeastMs: 60_000 }, cleanUp))
+ *     setInterval(() => runOnce(lockspace, 'report', { everyMs: 86_400_000 }, report), 60_000)
  *
- * A short job may finish before the other machines' clocks reach three o'clock, so each run leaves a marker
- * (`run-claim.ts`). The program also keeps the lock for `atLeastMs`, which stops callers that ignore markers.
+ * A short job may finish before the other machines call, so each run leaves a marker (`run-claim.ts`).
  */
 
+import { types } from 'node:util'
 import { recipeLabels } from '@holdfast/lock-engine/internal'
-import { isShape, option } from '@holdfast/primitives/internal'
+import { isShape, option, worded } from '@holdfast/primitives/internal'
 import { checkedOptions } from '../base/check-options.ts'
 import { warnOfFallback } from '../base/fallback-warning.ts'
 import type { Name } from '../base/name.ts'
@@ -21,18 +21,23 @@ import { watchCall } from '../session/running-tasks.ts'
 import { bodyAndOptions, holdChecks } from './arguments.ts'
 import { acquireNested, runInsideRecipe } from './nested-calls.ts'
 import { RunClaim } from './run-claim.ts'
+import type { Tick } from './run-plan.ts'
 
-/** How long other programs are kept from starting a job. */
+/** Names the run of a job. Give one of `everyMs`, `tick` and `atLeastMs`. */
 export interface RunOnceOptions {
   /**
-   * For how long after its start no other program may start the job, in ms. Make it twice the clock skew or more,
-   * and less than the time between runs. With 0 the others stay away only while the job runs.
+   * The job runs once in each period of this length, in ms, however often it is called. Periods count from 1970 in UTC,
+   * by the caller's clock. A call up to 500 ms before a period counts as an early timer, and waits for it.
    */
-  readonly atLeastMs: number
+  readonly everyMs?: number
   /**
-   * When the timer was due, as `Date.now()` counts. Default: now. A process that cron starts gives
-   * `performance.timeOrigin`, so that a slow `connect` counts, too.
+   * The job runs once for each tick: the planned time of the run, or its name, such as `2027-01`. All machines must
+   * give the same. A time is a `Date`, its number, or its ISO text with a zone.
    */
+  readonly tick?: Tick
+  /** For a job without a schedule: no other run starts within this time, in ms. With 0 only while the job runs. */
+  readonly atLeastMs?: number
+  /** The time of the call for `everyMs` or `atLeastMs`, as `Date.now()` counts. Default: now. */
   readonly dueAt?: number
   /**
    * Makes the other programs wait until the job is done. When the job fails or its program dies, one of them
@@ -40,17 +45,11 @@ export interface RunOnceOptions {
    * and a failed job is not repeated.
    */
   readonly takeOver?: boolean
-  /**
-   * With false the call neither leaves a marker nor heeds one, and so needs no store. Then the job runs again if
-   * its program ends within `atLeastMs`. Default true.
-   */
+  /** @deprecated Every run leaves a marker. Only true is accepted, beside `atLeastMs`. */
   readonly leaveMark?: boolean
-  /**
-   * Resolves when the job has ended. The lock stays in the background for the rest of `atLeastMs`, and the program
-   * may end before that. Default false.
-   */
+  /** @deprecated Every call ends with its job. Only true is accepted, beside `atLeastMs`. */
   readonly returnEarly?: boolean
-  /** Gives the lock back as soon as the job has ended, but the marker stays. Before the job, it ends the call. */
+  /** Ends the call while it waits for the job. */
   readonly signal?: AbortSignal
   /**
    * How long the call may wait before the job, in ms. Then it rejects with `LockTimeoutError`. It cannot
@@ -58,39 +57,58 @@ export interface RunOnceOptions {
    */
   readonly timeoutMs?: number
   /**
-   * How long the job may run, in ms. Then its signal aborts with `LockLostError`, and the client releases the lock,
-   * even within `atLeastMs`. The marker stays. A job that ends in time keeps its lock for all of `atLeastMs`. Default: no limit.
+   * How long the job may run, in ms. Then its signal aborts with `LockLostError`, and the client releases the lock.
+   * The marker stays. Default: no limit.
    */
   readonly maxHoldMs?: number
   /** Hides the wait from deadlock detection, as for work that the enclosing callback does not await. */
   readonly noDeadlockWait?: boolean
 }
 
+const isTick = worded<Tick>('a valid Date, a number or a text that is not empty', (tick) =>
+  typeof tick === 'string' ? tick !== '' : Number.isFinite(types.isDate(tick) ? +tick : tick),
+)
+const isAlwaysOn = worded<boolean>('true or left out: it is always on', (flag) => flag === true)
+
 const isRunOnceOptions = isShape<RunOnceOptions>(
-  { atLeastMs: option.millis },
+  {},
   {
+    everyMs: option.whole(1, Number.MAX_SAFE_INTEGER),
+    tick: isTick,
+    atLeastMs: option.millis,
     dueAt: option.millis,
     takeOver: option.flag,
-    leaveMark: option.flag,
-    returnEarly: option.flag,
+    leaveMark: isAlwaysOn,
+    returnEarly: isAlwaysOn,
     ...holdChecks,
   },
 )
 
-/**
- * The value block after the job. It lives only while other programs wait for the lock, and tells them that the
- * job is done.
- */
-const JOB_DONE = Uint8Array.of(1)
+/** For each option that names a run, those that it has no use for. */
+const CONFLICTS = {
+  everyMs: ['tick', 'atLeastMs', 'leaveMark', 'returnEarly'],
+  tick: ['atLeastMs', 'dueAt', 'leaveMark', 'returnEarly'],
+  atLeastMs: [],
+} as const
+
+function assertOneName(options: RunOnceOptions): void {
+  const isGiven = (key: keyof RunOnceOptions): boolean => options[key] !== undefined
+  const name = (['everyMs', 'tick', 'atLeastMs'] as const).find(isGiven)
+  if (name === undefined)
+    throw new TypeError('`runOnce` needs the period or the tick of its job: give everyMs or tick')
+  const other = CONFLICTS[name].find(isGiven)
+  if (other) throw new TypeError(`${other} does not go with ${name} in \`runOnce\`: leave it out`)
+}
 
 /**
- * Runs the job, unless another program runs it or started it less than `atLeastMs` ago. That holds whatever becomes
- * of that program, because each run leaves a marker in the cluster. Only `takeOver` repeats a job.
+ * Runs the job once for its period or tick, on whichever machine calls first, and never while an earlier run goes on.
+ * That holds whatever becomes of that program, because each run leaves a marker in the cluster. Only `takeOver`
+ * repeats a job.
  *
- * Resolves with true if the job ran here, and without `returnEarly` only after `atLeastMs`. Rejects at once with the
- * error of the job, and with `LockLostError` when the lock was lost meanwhile. Rejects with `LockTimeoutError`, and
- * runs nothing, when no node could grant within half of `atLeastMs`, or the marker was not stored within all of it.
- * For these limits `atLeastMs` counts as 2 s or more.
+ * Resolves with true when the job has ended here, and with false if it runs or has run elsewhere. Rejects with the
+ * error of the job, and with `LockLostError` when the lock was lost meanwhile. While the cluster is away the call waits:
+ * to the end of its period, an hour for a tick, or half of `atLeastMs`, and at least 30 s. Then it rejects with
+ * `LockTimeoutError`, and has run nothing.
  */
 export function runOnce(
   lockspace: Lockspace,
@@ -121,21 +139,22 @@ async function run(
   given?: RunOnceOptions,
 ): Promise<boolean> {
   const options = checkedOptions(isRunOnceOptions, given as RunOnceOptions, 'runOnce')
+  assertOneName(options)
   const early = Promise.withResolvers<true>()
   const whole = runAndStay(new RunClaim(lockspace, name, options), job, options, early)
   // After an early answer the race drops a failure of the rest. The job has ended, whatever becomes of its lock.
   return await Promise.race([early.promise, whole])
 }
 
-/** Runs the job, and keeps its lock for `atLeastMs`. `early` answers the caller before that. */
+/** Runs the job. With `atLeastMs` its lock stays that long, but `early` answers the caller before. */
 async function runAndStay(
   claim: RunClaim,
   job: LockBody<unknown>,
-  { atLeastMs, takeOver = false, returnEarly = false, signal, maxHoldMs }: RunOnceOptions,
+  { atLeastMs = 0, takeOver = false, signal, maxHoldMs }: RunOnceOptions,
   early: PromiseWithResolvers<true>,
 ): Promise<boolean> {
   const { lockspace, marker } = claim
-  await using lock = await (takeOver ? waitForTurn(claim, returnEarly) : claim.take())
+  await using lock = await (takeOver ? waitForTurn(claim, atLeastMs > 0) : claim.take())
   if (lock === undefined) return false
   if (takeOver && (await isMarked(claim, lock))) return false
   const since = timeoutClock.now()
@@ -144,11 +163,6 @@ async function runAndStay(
     const drain = NamedLockspace.contextOf(lockspace)?.manager.drain
     // A marker outlasts `close`. Without one, only the lock keeps the others from repeating the job.
     if (marker?.isLeft) drain?.ignored.add(lock.handle)
-    if (takeOver && drain) {
-      await keep(lock, leftMs, eitherSignal(signal, drain.signal))
-      // `close` would invalidate the value of a writer, and a waiting program would take that for a crash.
-      if (drain.hasBegun) await lock.convert('CR', { value: JOB_DONE }).catch(() => undefined)
-    }
     await keep(lock, leftMs, signal)
   }
   try {
@@ -162,10 +176,9 @@ async function runAndStay(
     await stay()
     throw error
   }
-  if (takeOver) await markDone(claim, lock, returnEarly)
-  if (returnEarly && leftMs() > 0) early.resolve(true)
+  if (takeOver) await markDone(claim, lock, leftMs() > 0)
+  if (leftMs() > 0) early.resolve(true)
   await stay()
-  if (takeOver && lock.held && lock.mode !== 'CR') await lock.unlock({ value: JOB_DONE })
   return true
 }
 
@@ -177,35 +190,47 @@ async function keep(lock: Lock, leftMs: () => number, signal?: AbortSignal): Pro
 
 async function isMarked({ marker, timeLeft }: RunClaim, lock: Lock): Promise<boolean> {
   const limits = timeLeft()
-  return (
-    (await marker?.isSet({ ...limits, signal: eitherSignal(limits.signal, lock.signal) })) ?? false
-  )
+  const signal = eitherSignal(limits.signal, lock.signal)
+  if (await marker?.isSet({ ...limits, signal })) return true
+  await marker?.compact(lock)
+  lock.assertHeld()
+  return false
+}
+
+/** The value block after the job. It lives only while other programs wait for the lock, and names the run that is done. */
+function doneValue({ plan }: RunClaim): Uint8Array {
+  return plan.series ? Buffer.from(`${plan.range.start}`) : Uint8Array.of(1)
 }
 
 /** With `takeOver`, only a job that is done keeps the others away. It stays done when a step here fails. */
-async function markDone(claim: RunClaim, lock: Lock, returnEarly: boolean): Promise<void> {
+async function markDone(claim: RunClaim, lock: Lock, stays: boolean): Promise<void> {
   await claim.marker
-    ?.set(lock, deadline({ timeoutMs: claim.lifeMs }))
+    ?.set(lock, deadline({ timeoutMs: claim.plan.commitMs }))
     .catch((error: unknown) => warnOfFallback('noMarker', error))
-  // Callers with `returnEarly` wait for PW, so CR lets them read the value at once. It keeps all other callers out.
-  if (returnEarly) await lock.convert('CR', { value: JOB_DONE }).catch(() => undefined)
+  const done = { value: doneValue(claim) }
+  // CR lets those that wait for PW read the value at once. It keeps all other callers out.
+  await (stays ? lock.convert('CR', done) : lock.unlock(done)).catch(() => undefined)
 }
 
-/** Waits for the lock; `undefined` when the job is done by then. */
-async function waitForTurn(claim: RunClaim, returnEarly: boolean): Promise<Lock | undefined> {
+/** Waits for the lock; `undefined` when the job is done by then, or its period is over. */
+async function waitForTurn(claim: RunClaim, stays: boolean): Promise<Lock | undefined> {
   // This lock keeps the value block. A program that loses it may have missed the end of the job.
   const witness = await claim.tryInTime({ mode: 'NL', anyOrder: true })
   try {
     const lock = await acquireNested(claim.lockspace, claim.name, {
       ...claim.timeLeft(),
-      mode: returnEarly ? 'PW' : 'EX',
+      mode: stays ? 'PW' : 'EX',
       useValue: true,
       label: recipeLabels.runOnce,
     })
-    const isDone = lock.read(bytes).state === 'valid'
-    if (!isDone && (witness?.held === true || claim.isInTime)) return lock
+    const done = lock.read(bytes)
+    const isDone = done.state === 'valid' && Buffer.compare(done.value, doneValue(claim)) === 0
+    const hasSeenAll = witness?.held === true
+    // Otherwise a job that outlasts its period would build a backlog. And a later run overwrites the value.
+    const mayBeLate = hasSeenAll && claim.plan.series?.kind !== 'period'
+    if (!isDone && (claim.isInTime || mayBeLate)) return lock
     await lock[Symbol.asyncDispose]()
-    if (isDone) return undefined
+    if (isDone || hasSeenAll) return undefined
     throw claim.tooLate()
   } finally {
     witness?.release()

@@ -60,10 +60,10 @@ test.each(holders)('%s counts maxHoldMs from when it has all locks', async (_, o
 })
 
 test('maxHoldMs does not shorten atLeastMs after a job that has ended', async () => {
-  const options = { atLeastMs: 1_000, maxHoldMs: 100, returnEarly: true, leaveMark: false }
+  const options = { atLeastMs: 1_000, maxHoldMs: 100 }
   expect(await runOnce(space(), 'a', options, vi.fn())).toBe(true)
   await vi.advanceTimersByTimeAsync(500)
-  expect(await runOnce(space(), 'a', options, vi.fn())).toBe(false)
+  expect(await space().tryAcquire('a')).toBeUndefined()
 })
 
 test.each(['2024-01-01', '2300-01-01'])('runOnce follows a date faked to %s', async (date) => {

@@ -312,17 +312,8 @@ describe('runOnce', () => {
     },
   )
 
-  test('with `leaveMark: false`, a program that ends early leaves nothing', async () => {
-    const job = vi.fn()
-    const running = runOnce(here, 'nightly', job, { atLeastMs: Infinity, leaveMark: false })
-    await expect.poll(() => job.mock.calls.length).toBe(1)
-    await cluster.close()
-    await running
-    await expect.poll(() => node.lockCount, { timeout: 5_000 }).toBe(0)
-  })
-
   test('refuses a call that was due long ago, as after a slow connect', async () => {
-    const late = runOnce(here, 'nightly', never, { atLeastMs: 3_000, dueAt: Date.now() - 13_000 })
+    const late = runOnce(here, 'nightly', never, { atLeastMs: 3_000, dueAt: Date.now() - 31_000 })
     await expect(late).rejects.toThrow('the job may have run elsewhere')
   })
 

@@ -72,7 +72,7 @@ test.each([false, true])(
     const near = (await node.connect()).lockspace('jobs')
     node.refusals = Number.POSITIVE_INFINITY
     const runs = [near, away].map((space) => endOf(runOnce(space, 'nightly', job, options)))
-    await pass(4_000)
+    await pass(31_000)
     node.refusals = 0
     await pass(1_000)
     expect(job).toHaveBeenCalledOnce()
@@ -80,22 +80,12 @@ test.each([false, true])(
   },
 )
 
-test('the call ends when others may start the job, however short the job is', async () => {
-  const space = (await createEngineNode().connect()).lockspace('jobs')
-  const ended = vi.fn()
-  void runOnce(space, 'nightly', () => undefined, { atLeastMs: 1_000 }).then(ended)
-  await pass(900)
-  expect(ended).not.toHaveBeenCalled()
-  await pass(600)
-  expect(ended).toHaveBeenCalledWith(true)
-})
-
 test('a process that stalls during its call does not run the job later', async () => {
   const space = (await createEngineNode().connect()).lockspace('jobs')
   const job = vi.fn()
   const running = endOf(runOnce(space, 'nightly', job, { atLeastMs: 3_000 }))
   // The grant comes before any timer.
-  const now = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 4_000)
+  const now = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 61_000)
   for (let turns = 0; turns < 50; turns += 1) await turn()
   now.mockRestore()
   expect(job).not.toHaveBeenCalled()
@@ -106,10 +96,10 @@ test('nor does one that stalls between its lock and its look for a marker', asyn
   const space = (await createEngineNode().connect()).lockspace('jobs')
   const [job, tryAcquire] = [vi.fn(), space.tryAcquire.bind(space)]
   space.tryAcquire = (name, options) => {
-    if (name === 'nightly/ran' && options.mode === 'PR') vi.advanceTimersByTime(3_000)
+    if (name === 'nightly/ran' && options.mode === 'PR') vi.advanceTimersByTime(31_000)
     return tryAcquire(name, options)
   }
-  const running = endOf(runOnce(space, 'nightly', job, { atLeastMs: 3_000, returnEarly: true }))
+  const running = endOf(runOnce(space, 'nightly', job, { atLeastMs: 3_000 }))
   expect(await running).toBe('lock-timed-out')
   expect(job).not.toHaveBeenCalled()
 })
@@ -121,7 +111,7 @@ test('with takeOver, a machine that is cut off while it waits does not run the j
   await other.lockspace('jobs').acquire('nightly')
   const space = (await node.connect()).lockspace('jobs')
   const running = endOf(runOnce(space, 'nightly', job, { atLeastMs: 3_000, takeOver: true }))
-  await pass(2_000)
+  await pass(31_000)
   node.cut()
   await pass(1_000)
   expect(job).not.toHaveBeenCalled()

@@ -1,4 +1,4 @@
-/** `runOnce` with `returnEarly`. The time stands still unless a test advances it. */
+/** `runOnce` with `atLeastMs`, whose lock outlasts the call. The time stands still unless a test advances it. */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { runOnce } from '../../src/recipes/index.ts'
 import { testCluster } from '../../src/testing/index.ts'
@@ -17,24 +17,17 @@ afterEach(async () => {
 
 describe.each([false, true])('with takeOver %s', (takeOver) => {
   const run = (program, more = {}) =>
-    runOnce(program.lockspace('s'), 'job', job, { atLeastMs, takeOver, returnEarly: true, ...more })
+    runOnce(program.lockspace('s'), 'job', job, { atLeastMs, takeOver, ...more })
 
   test('all callers return with the job, and the others stay away for `atLeastMs`', async () => {
     expect(await Promise.all([run(one), run(other), run(cluster)])).toEqual([true, false, false])
     await vi.advanceTimersByTimeAsync(atLeastMs - 1)
     expect([await run(other), await run(one)]).toEqual([false, false])
-    expect(await run(other, { returnEarly: false, takeOver: false })).toBe(false)
+    expect(await run(other, { takeOver: false })).toBe(false)
     await vi.advanceTimersByTimeAsync(1)
     expect(await cluster.locks()).toEqual([])
     expect(await run(other)).toBe(true)
     expect(job).toHaveBeenCalledTimes(2)
-  })
-
-  test('a waiting caller without the option does not repeat the job', async () => {
-    const calls = [run(one), run(other, { returnEarly: false })]
-    await calls[0]
-    await vi.advanceTimersByTimeAsync(atLeastMs)
-    expect(await Promise.all(calls)).toEqual([true, false])
   })
 
   test('the program may end at once: its mark keeps the others away, and no timer stays', async () => {
@@ -62,23 +55,10 @@ describe.each([false, true])('with takeOver %s', (takeOver) => {
   })
 })
 
-test.each([
-  [false, false],
-  [false, true],
-  [true, false],
-  [true, true],
-])(
-  'a failed job is taken over at once: leaveMark %s, returnEarly %s',
-  async (leaveMark, returnEarly) => {
-    const options = { atLeastMs, takeOver: true, leaveMark, returnEarly }
-    job.mockRejectedValueOnce(new Error('disk full'))
-    const calls = [one, other, cluster].map((program) =>
-      runOnce(program.lockspace('s'), 'job', job, options).catch(String),
-    )
-    await vi.advanceTimersByTimeAsync(1)
-    expect(job).toHaveBeenCalledTimes(2)
-    expect(await calls[0]).toBe('Error: disk full')
-    await vi.advanceTimersByTimeAsync(atLeastMs)
-    expect(await Promise.all(calls.slice(1))).toEqual([true, false])
-  },
-)
+test('a failed job is taken over at once', async () => {
+  job.mockRejectedValueOnce(new Error('disk full'))
+  const calls = [one, other, cluster].map((program) =>
+    runOnce(program.lockspace('s'), 'job', job, { atLeastMs, takeOver: true }).catch(String),
+  )
+  expect(await Promise.all(calls)).toEqual(['Error: disk full', true, false])
+})

@@ -38,28 +38,28 @@ test.each([
   expect(job).toHaveBeenCalledOnce()
 })
 
-test.each([true, false])('a failed job rejects at once: leaveMark %s', async (leaveMark) => {
+test('a failed job rejects at once, and its lock stays', async () => {
   const job = vi.fn().mockRejectedValueOnce(new Error('disk full'))
-  await expect(run(one, job, { leaveMark })).rejects.toThrow('disk full')
-  // A program of 0.4.0 ignores markers.
-  expect(await run(other, job, { leaveMark: false })).toBe(false)
+  await expect(run(one, job)).rejects.toThrow('disk full')
+  // This call ignores markers, as a program of 0.4.0 does.
+  expect(await run(other, job, { atLeastMs: 0 })).toBe(false)
   await one.close()
-  expect(await run(other, job, { returnEarly: true })).toBe(!leaveMark)
+  expect(await run(other, job)).toBe(false)
 })
 
 test('a short `atLeastMs` stops a late timer, and not the next tick', async () => {
-  const [job, tick] = [vi.fn(), { atLeastMs: 500, dueAt: Date.now(), returnEarly: true }]
+  const [job, tick] = [vi.fn(), { atLeastMs: 500, dueAt: Date.now() }]
   expect(await run(one, job, tick)).toBe(true)
   await pass(700)
   expect(await run(other, job, tick)).toBe(false)
   expect(await run(other, job, { ...tick, dueAt: tick.dueAt + 500 })).toBe(true)
-  await pass(1_400)
+  await pass(60_000)
   await expect(run(cluster, job, tick)).rejects.toThrow('too late')
   expect(job).toHaveBeenCalledTimes(2)
 })
 
 test('a timer that fires before `dueAt` leaves a marker that lasts beyond it', async () => {
-  const [job, tick] = [vi.fn(), { atLeastMs: 2_000, dueAt: Date.now() + 5_000, returnEarly: true }]
+  const [job, tick] = [vi.fn(), { atLeastMs: 2_000, dueAt: Date.now() + 5_000 }]
   expect(await run(one, job, tick)).toBe(true)
   await pass(5_500)
   expect(await run(other, job, tick)).toBe(false)
@@ -77,14 +77,14 @@ test('a job that outlasts its marker is not repeated after its end', async () =>
 })
 
 test('a marker stops the owner that left it, too', async () => {
-  const options = { atLeastMs, returnEarly: true }
+  const options = { atLeastMs }
   const runAs = (program) => runOnce(program.lockspace('s').as('us'), 'job', String, options)
   expect([await runAs(one), await runAs(other)]).toEqual([true, false])
 })
 
 test('with `takeOver`, a job that succeeds after its signal is done', async () => {
   const stop = new AbortController()
-  const options = { takeOver: true, returnEarly: true }
+  const options = { takeOver: true }
   expect(await run(one, () => stop.abort(), { ...options, signal: stop.signal })).toBe(true)
   await one.close()
   expect(await run(other, expect.unreachable, options)).toBe(false)
@@ -92,7 +92,7 @@ test('with `takeOver`, a job that succeeds after its signal is done', async () =
 
 test('a clock before 1970 still marks its job', async () => {
   vi.setSystemTime(-5_000)
-  expect(await run(one, String, { returnEarly: true })).toBe(true)
+  expect(await run(one, String)).toBe(true)
   await one.close()
   expect(await run(other, expect.unreachable)).toBe(false)
 })

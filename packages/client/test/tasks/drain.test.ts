@@ -190,18 +190,21 @@ test('a leader is told to stop, and leads until it has', async () => {
   expect(await leading).toMatchObject(REFUSED)
 })
 
-test.for([true, false])('a finished job is not repeated (marker: %s)', async (leaveMark) => {
-  const { cluster, other } = await setUp()
-  const run: Run = (one, name, job) =>
-    recipes.runOnce(of(one), name, { atLeastMs: 600_000, takeOver: true, leaveMark }, job)
-  const work = await begin(run, cluster)
-  const second = run(other, 'a', vi.fn())
-  await delay(10)
-  const closing = cluster.close(leaveMark ? LONG : { drainMs: 500 })
-  work.finish()
-  await closing
-  expect([await work.done, await second]).toEqual([true, false])
-})
+test.for([{ atLeastMs: 600_000 }, { tick: 1 }])(
+  'a finished job is not repeated: %o',
+  async (once) => {
+    const { cluster, other } = await setUp()
+    const run: Run = (one, name, job) =>
+      recipes.runOnce(of(one), name, { ...once, takeOver: true }, job)
+    const work = await begin(run, cluster)
+    const second = run(other, 'a', vi.fn())
+    await delay(10)
+    const closing = cluster.close(LONG)
+    work.finish()
+    await closing
+    expect([await work.done, await second]).toEqual([true, false])
+  },
+)
 
 test.for([{ drainMs: 30 }, undefined])('a second close with %o ends the wait', async (how) => {
   const { cluster } = await setUp()

@@ -72,21 +72,10 @@ describe('under fake timers', () => {
 
   test('`runOnce` keeps its lock for fake time', async () => {
     const running = runOnce(space, 'job', nothing, { atLeastMs: 60_000 })
+    expect([await running, await space.tryAcquire('job')]).toEqual([true, undefined])
     await vi.advanceTimersByTimeAsync(60_000)
-    expect(await running).toBe(true)
+    expect(await space.tryAcquire('job')).toBeDefined()
   })
-
-  test.each([false, true])(
-    '`runOnce` waits once where timers are fake and the clock is not; leaveMark: %s',
-    async (leaveMark) => {
-      vi.useRealTimers()
-      vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-      const running = runOnce(space, 'job', nothing, { atLeastMs: 60_000, leaveMark })
-      await vi.waitFor(() => expect(vi.getTimerCount()).toBeGreaterThan(0))
-      await vi.advanceTimersByTimeAsync(60_000)
-      expect(await Promise.race([running, realDelay(5_000, 'still waits')])).toBe(true)
-    },
-  )
 })
 
 describe('a loss', () => {

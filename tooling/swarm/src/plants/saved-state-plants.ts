@@ -88,8 +88,8 @@ const bugs: readonly Bug[] = [
   {
     name: 'job-ignores-marker',
     file: 'packages/client/src/recipes/run-claim.ts',
-    find: 'leaveMark = true',
-    replace: 'leaveMark = false',
+    find: 'terms.atLeastMs !== 0',
+    replace: 'false',
     note: 'a job whose program has let go of its lock runs again',
     schedule: 'tickets-in-upgrades',
   },

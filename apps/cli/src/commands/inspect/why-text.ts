@@ -172,7 +172,7 @@ function describeEnd(step: Step, row: Summary | undefined): Explanation {
   if (reserved === 'a runOnce marker')
     return {
       sentences: [
-        'The marker keeps the job from running twice within its `atLeastMs`. It blocks no later run.',
+        'The marker keeps the job from running twice for its period or tick. It blocks no later run.',
       ],
       advice: `To repeat a failed run: ${releaseCommand(holder.resource)}`,
     }

@@ -36,9 +36,11 @@ export function addRun(program: Command, onExitCode: (code: number) => void): vo
     .option('--range <from-to>', 'lock only this part of the name, as in 0-99 or 100-max')
     .option('--slots <count>', 'how many may run at a time; use the same number everywhere')
     .option(
-      '--at-least <time>',
-      'run the command at most once in this time, on whichever machine is first; implies -n',
+      '--every <time>',
+      'run the command once in each period of this length, on whichever machine is first; implies -n',
     )
+    .option('--tick <name>', 'the same, once for each name or planned time, such as 2027-01')
+    .option('--at-least <time>', 'the same, but no sooner than this time after the last run')
     .option('-w, --wait <time>', 'how long to wait for the lock: 2 or 2s, 500ms, 3m, 1h30m, 30d')
     .option('-n, --nonblock', 'do not wait when another program has the lock')
     .option('--timeout <time>', 'the same as -w')

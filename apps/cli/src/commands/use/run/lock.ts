@@ -11,7 +11,7 @@ import {
   type NodeStatus,
   SessionClosedError,
 } from '@holdfast/client'
-import { RunClaim, timeToClaim } from '@holdfast/client/internal'
+import { planRun, RunClaim, type RunName } from '@holdfast/client/internal'
 import { semaphore } from '@holdfast/client/recipes'
 import type { Access } from '../../../access/access.ts'
 import { dialOptionsOf } from '../../../access/open-cluster.ts'
@@ -63,7 +63,7 @@ export interface LockOfRun {
  * The wait survives a node restart: only the initial connect gives up after a few seconds.
  */
 export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
-  if (request.options.atLeastMs > 0) return await claimJob(request)
+  if (request.options.job) return await claimJob(request, request.options.job)
   const { noWait, waitMs = noWait ? CONNECT_TIMEOUT_MS : undefined } = request.options
   const endsAt = performance.now() + (waitMs ?? Number.POSITIVE_INFINITY)
   for (let patienceMs = waitMs ?? CONNECT_TIMEOUT_MS; ; patienceMs = endsAt - performance.now()) {
@@ -82,16 +82,16 @@ export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
 }
 
 /** Takes the lock and sets the marker, as `runOnce` does. It tries for as long as that is safe, unless `-w` is shorter. */
-async function claimJob(request: LockRequest): Promise<LockOfRun> {
+async function claimJob(request: LockRequest, job: RunName): Promise<LockOfRun> {
   const { name, signal, options } = request
-  const { space, atLeastMs, waitMs = Number.POSITIVE_INFINITY } = options
+  const { space, waitMs = Number.POSITIVE_INFINITY } = options
   const [dueAt, endsAt] = [Date.now(), performance.now() + waitMs]
-  const cluster = await connectWithNotice(request, Math.min(waitMs, timeToClaim(atLeastMs)))
+  const cluster = await connectWithNotice(request, Math.min(waitMs, planRun(job, dueAt).claimMs))
   const waiting = new AbortController()
   void reportTrouble(cluster, request, waiting.signal).catch(() => undefined)
   try {
     const timeoutMs = Math.max(endsAt - performance.now(), ANSWER_MS)
-    const terms = { atLeastMs, dueAt, signal, timeoutMs }
+    const terms = { ...job, dueAt, signal, timeoutMs }
     const lock = await new RunClaim(cluster.lockspace(space), name, terms).take()
     if (lock === undefined)
       throw new NotGranted(false, options, (await whoHasIt(cluster, request)) ?? HAS_RUN, {})
@@ -111,9 +111,8 @@ async function claimJob(request: LockRequest): Promise<LockOfRun> {
 async function whyNoJob(cluster: Cluster, error: unknown): Promise<unknown> {
   if (!LockTimeoutError.is(error) && !LockRefusedError.is(error)) return error
   const trouble = LockTimeoutError.is(error) ? await troubleOf(cluster) : undefined
-  const what = error.message.replace('`atLeastMs`', '--at-least')
   const why = trouble === undefined ? '' : `; ${trouble.why}. To help: ${trouble.help}`
-  const sentence = `the command was not started: ${what}${why}`
+  const sentence = `the command was not started: ${error.message}${why}`
   return new ExitError(sentence, { exitCode: EXIT.unavailable, cause: error })
 }
 

@@ -1,6 +1,7 @@
 /** Parses the flags of `holdfast run`. An invalid flag fails the command before it takes a lock. */
 
 import type { LockMode, RangeLike } from '@holdfast/client'
+import type { RunName } from '@holdfast/client/internal'
 import { Fault, rangeKind, readRange } from '@holdfast/lock-engine/internal/script'
 import { parseDuration, readSessionTimeout } from '../../../io/duration.ts'
 import { EXIT, usageError } from '../../../io/exit-code.ts'
@@ -22,6 +23,8 @@ export interface RunFlags {
   readonly exclusive?: boolean
   readonly range?: string
   readonly slots?: string
+  readonly every?: string
+  readonly tick?: string
   readonly atLeast?: string
   readonly wait?: string
   readonly nonblock?: boolean
@@ -43,8 +46,8 @@ export interface RunOptions {
   readonly range: RangeLike | undefined
   /** How many commands may run at a time. `undefined`: one. */
   readonly slots: number | undefined
-  /** Above 0 the command is a job, as of `runOnce`: for so long no other run of it starts. */
-  readonly atLeastMs: number
+  /** Names the run if the command is a job, as of `runOnce`. */
+  readonly job: RunName | undefined
   readonly noWait: boolean
   /** How long the command waits for the lock and its cluster. `undefined`: for ever. */
   readonly waitMs: number | undefined
@@ -66,7 +69,7 @@ export function readRunFlags(given: string, flags: RunFlags): RunOptions {
     mode: readMode(flags),
     range: readBytes(flags) ?? (range === undefined ? undefined : readPart(range)),
     slots: readSlots(flags),
-    atLeastMs: parseDuration('--at-least', flags.atLeast ?? '0'),
+    job: readJob(flags),
     noWait: flags.nonblock === true,
     waitMs: wait === undefined ? undefined : readWait(wait),
     busyCode:
@@ -143,16 +146,25 @@ function readOffset(flag: string, text: string): bigint {
   throw usageError(`${flag} ${text} must be a number of bytes, without a unit or a leading 0`)
 }
 
+function readJob({ every, tick, atLeast }: RunFlags): RunName | undefined {
+  if ([every, tick, atLeast].filter((flag) => flag !== undefined).length > 1)
+    throw usageError('--every, --tick and --at-least do not go together: give one of them')
+  if (tick === '') throw usageError('--tick is empty: give the name or planned time of the run')
+  if (tick !== undefined) return { tick }
+  if (every === undefined) {
+    const atLeastMs = parseDuration('--at-least', atLeast ?? '0')
+    return atLeastMs > 0 ? { atLeastMs } : undefined
+  }
+  const everyMs = Math.round(parseDuration('--every', every))
+  if (Number.isSafeInteger(everyMs) && everyMs > 0) return { everyMs }
+  throw usageError(`--every ${every} is no period: give a time such as 1h or 1d`)
+}
+
 /** The marker of a job stands for its whole name. */
-function assertJobLock({
-  atLeastMs,
-  mode,
-  slots,
-  range,
-}: Omit<RunOptions, 'name' | 'wholeName'>): void {
-  if (atLeastMs === 0 || (mode === 'EX' && slots === undefined && range === undefined)) return
+function assertJobLock({ job, mode, slots, range }: Omit<RunOptions, 'name' | 'wholeName'>): void {
+  if (job === undefined || (mode === 'EX' && slots === undefined && range === undefined)) return
   throw usageError(
-    '--at-least runs one job under a whole, exclusive lock: leave --shared, --mode, --slots and ranges out, and give each job a name of its own',
+    'a job of --every, --tick or --at-least has a whole, exclusive lock: leave --shared, --mode, --slots and ranges out, and give each job a name of its own',
   )
 }
 

@@ -97,7 +97,7 @@ interface Job {
 async function runUnder(lock: Lock, job: Job): Promise<number> {
   const { launch, options, terminal, stop, onLost } = job
   const { command } = launch
-  const { name, wholeName, atLeastMs, graceMs, leavesRunning, isVerbose } = options
+  const { name, wholeName, graceMs, leavesRunning, isVerbose } = options
   const since = performance.now()
   const code = await runChild({
     command,
@@ -113,7 +113,7 @@ async function runUnder(lock: Lock, job: Job): Promise<number> {
   })
   const end = AbortSignal.any([stop, lock.signal])
   // As in `runOnce`, the lock stays for callers that ignore markers, but a failure is reported at once.
-  const restMs = atLeastMs - (performance.now() - since)
+  const restMs = (options.job?.atLeastMs ?? 0) - (performance.now() - since)
   if (restMs > 0 && code === EXIT.ok) await delay(restMs, end).catch(() => undefined)
   if (isVerbose) {
     const heldMs = Math.round(performance.now() - since)

@@ -1,0 +1,129 @@
+/** Jobs that are named by their period or tick. The time stands still unless a test advances it. */
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { runOnce } from '../../src/recipes/index.ts'
+import { testCluster } from '../../src/testing/index.ts'
+
+const [MINUTE, DAY] = [60_000, 86_400_000]
+const MIDNIGHT = Date.UTC(2031, 0, 1)
+let [cluster, one, other, job] = []
+beforeEach(async () => {
+  vi.useFakeTimers({ now: MIDNIGHT })
+  cluster = await testCluster()
+  ;[one, other, job] = [await cluster.connect(), await cluster.connect(), vi.fn()]
+})
+afterEach(async () => {
+  await cluster.close()
+  vi.useRealTimers()
+})
+
+const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms)
+const names = async () => (await cluster.locks()).map(({ resource }) => resource.name)
+
+describe.each([false, true])('with takeOver %s', (takeOver) => {
+  const run = (program, options) =>
+    runOnce(program.lockspace('s'), 'job', { ...options, takeOver }, job)
+  /** A call on a machine whose clock shows that time. */
+  const runAt = (time: number, program, options) => {
+    const now = Date.now()
+    vi.setSystemTime(time)
+    const running = run(program, options)
+    vi.setSystemTime(now)
+    return running
+  }
+
+  test('a job runs once a period, however often it is called, and keeps no lock', async () => {
+    const days = []
+    job.mockImplementation(() => days.push(new Date().getUTCDate()))
+    await pass(7 * 60 * MINUTE)
+    for (let hour = 0; hour < 72; hour += 1, await pass(60 * MINUTE)) {
+      await Promise.all([one, other].map((program) => run(program, { everyMs: DAY })))
+      expect(await names()).not.toContain('job')
+    }
+    expect(days).toEqual([1, 2, 3, 4])
+  })
+
+  test('timers that fire a little early or late neither repeat nor miss a period', async () => {
+    for (const [day, offsets] of [[-3, 2], [400, -400], [-1], [20 * MINUTE], [-1, -1]].entries()) {
+      for (const ms of offsets) await runAt(MIDNIGHT + day * DAY + ms, one, { everyMs: DAY })
+      expect(job).toHaveBeenCalledTimes(day + 1)
+    }
+  })
+
+  test('a clock that is many periods late repeats none, and the markers stay few', async () => {
+    for (let second = 0; second < 400; second += 1, await pass(1_000)) {
+      expect(await run(one, { everyMs: 1_000 })).toBe(true)
+      const late = Math.max(MIDNIGHT, Date.now() - 5 * MINUTE)
+      expect(await runAt(late, other, { everyMs: 1_000 })).toBe(false)
+      expect((await names()).length).toBeLessThanOrEqual(6)
+    }
+    await pass(61 * MINUTE)
+    expect(await names()).toEqual([])
+  })
+
+  test('a restart within the period does not repeat the job', async () => {
+    expect(await run(one, { everyMs: DAY })).toBe(true)
+    await one.close()
+    await pass(DAY - 1_000)
+    expect(await run(await cluster.connect(), { everyMs: DAY })).toBe(false)
+  })
+
+  test('a job that outlasts its period has no other run beside it, and no backlog', async () => {
+    const { promise, resolve } = Promise.withResolvers()
+    job.mockReturnValueOnce(promise)
+    const calls = []
+    for (let minute = 0; minute < 4; minute += 1, await pass(MINUTE))
+      calls.push(run(one, { everyMs: MINUTE }))
+    calls.push(run(other, { everyMs: MINUTE }))
+    await pass(1)
+    expect(job).toHaveBeenCalledOnce()
+    resolve()
+    expect(await Promise.all(calls)).toEqual([true, false, false, false, takeOver])
+    expect(await run(other, { everyMs: MINUTE })).toBe(!takeOver)
+  })
+
+  test.each([{ everyMs: DAY }, { tick: 'a' }])('a failed job rejects at once: %o', async (name) => {
+    job.mockRejectedValueOnce(new Error('disk full'))
+    await expect(run(one, name)).rejects.toThrow('disk full')
+    expect([await run(other, name), await run(one, name)]).toEqual([takeOver, false])
+  })
+
+  test.each([
+    [new Date(MIDNIGHT), MIDNIGHT, '2031-01-01T01:00:00+01:00', '2031-01-01T00:00Z'],
+    [7, '7'],
+    ['2031', '2031'],
+  ])('the tick %o runs once, in any notation and for a year', async (tick, ...same) => {
+    expect(await run(one, { tick })).toBe(true)
+    expect(await run(other, { tick: 'another' })).toBe(true)
+    vi.setSystemTime(MIDNIGHT + 365 * DAY)
+    for (const again of same) expect(await run(other, { tick: again })).toBe(false)
+  })
+
+  test.each([
+    ['times', (at) => MIDNIGHT + at * 5_000, 0],
+    ['names', (at) => `run-${at}`, 55],
+  ])('the markers of ticks that are %s stay few', async (_, tickOf, remembered) => {
+    for (let at = 0; at < 150; at += 1) expect(await run(one, { tick: tickOf(at) })).toBe(true)
+    expect((await names()).length).toBeLessThanOrEqual(104)
+    for (let at = remembered; at < 150; at += 1)
+      expect(await run(other, { tick: tickOf(at) })).toBe(false)
+  })
+})
+
+test('a call whose period is long over runs nothing', async () => {
+  const late = runOnce(one.lockspace('s'), 'job', { everyMs: MINUTE, dueAt: MIDNIGHT - DAY }, job)
+  await expect(late).rejects.toThrow('too late')
+})
+
+test.each([
+  [{}, 'give everyMs or tick'],
+  [{ everyMs: DAY, tick: 'a' }, 'tick does not go with everyMs'],
+  [{ everyMs: DAY, atLeastMs: 0 }, 'atLeastMs does not go with everyMs'],
+  [{ everyMs: DAY, returnEarly: true }, 'returnEarly does not go with everyMs'],
+  [{ tick: 'a', dueAt: 0 }, 'dueAt does not go with tick'],
+  [{ atLeastMs: 1, leaveMark: false }, 'always on'],
+  [{ atLeastMs: 1, returnEarly: false }, 'always on'],
+  ...[0, 0.5, Infinity, '1d'].map((everyMs) => [{ everyMs }, 'whole number']),
+  ...['', Number.NaN, new Date(Number.NaN), {}].map((tick) => [{ tick }, 'a valid Date']),
+])('%o is refused', async (options, why) => {
+  await expect(runOnce(one.lockspace('s'), 'job', options, job)).rejects.toThrow(why)
+})

@@ -1,6 +1,6 @@
 // Brings a database to its newest schema. All instances of a service run it before they serve.
 //
-//     node migrate.ts shop.db && node http-service.ts shop.db
+//     node migrate.ts shop.db
 import { DatabaseSync } from 'node:sqlite'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect, type Lock } from 'holdfast'

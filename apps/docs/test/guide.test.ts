@@ -39,10 +39,8 @@ test('the excerpts of programs.md stand in examples that are run', () => {
 })
 
 test('the excerpt of embedding.md stands in the whole service', () => {
-  const pages = readFile('guides/embedding.md') + readFile('operations/stores.md')
-  const blocks = [...pages.matchAll(/^```js\n(.*?)^```$/gms)]
-  const [excerpt, service] = blocks.map(([, code]) => code)
-  expect(service).toContain(excerpt)
+  const [, excerpt] = /^```js\n(.*?)^```$/ms.exec(readFile('guides/embedding.md'))
+  expect(readFile('examples/service.mjs')).toContain(excerpt)
 })
 
 describe('the code of the guide, on a cluster of one', () => {

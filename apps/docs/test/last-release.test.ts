@@ -37,6 +37,10 @@ function mixWithToday(): void {
     if (path.endsWith('.json')) fs.copyFileSync(join(ROOT, path), join(cwd, path))
     else fs.symlinkSync(join(ROOT, path), join(cwd, path))
   }
+  // An announced break: `lead` campaigns again by itself, so the loop around it prints no loss.
+  const programs = 'apps/docs/test/programs.test.ts'
+  const printsLoss = 'await first.said(/^the term of this process has ended/)'
+  fs.writeFileSync(join(cwd, programs), read(programs).replace(printsLoss, ''))
 }
 
 async function run(tool: string, ...args: string[]): Promise<string> {

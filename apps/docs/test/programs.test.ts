@@ -17,15 +17,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Cluster, connect } from '@holdfast/client'
-import getPort from 'get-port'
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
-import { Database } from '../examples/database.ts'
 import { computing, impatient } from '../examples/guide.ts'
 import { type Program, startProgram } from './program.ts'
 
 const pathOf = (name: string): string => fileURLToPath(new URL(`../${name}`, import.meta.url))
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-programs-'))
-const file = join(folder, 'shop.db')
 const started: Program[] = []
 let nodes: Program
 let addresses: readonly string[]
@@ -92,57 +89,6 @@ async function busy(space: string, name: string, waiting = 0): Promise<void> {
 }
 
 const forEver = 600_000
-
-test('database.ts refuses who had the lock before, also when the holder after it has only read', () => {
-  const database = new Database(file)
-  database.write('text', 'first', 1n)
-  expect(database.read('text', 2n)).toBe('first')
-  expect(() => database.write('text', 'late', 1n)).toThrow(
-    'a later holder of the lock has used text',
-  )
-  expect(database.read('text', 2n)).toBe('first')
-})
-
-test('http-service.ts: whoever hangs up, stalls or is killed leaves no half a cart', async () => {
-  const ports = [await getPort(), await getPort()]
-  const [slow, quick] = ports.map((port, at) =>
-    start('http-service', [file, String(port)], at === 0 ? forEver : 0),
-  )
-  await Promise.all([slow?.said(/ready/), quick?.said(/ready/)])
-  const post = async (at: number, path: string, signal?: AbortSignal): Promise<string> => {
-    const url = `http://127.0.0.1:${ports[at]}/${path}`
-    const response = await fetch(url, { method: 'POST', ...(signal && { signal }) })
-    return `${response.status} ${(await response.text()).trim()}`
-  }
-  expect(await post(1, 'cart/lamp')).toBe('200 lamp')
-
-  // A browser that hangs up.
-  const browser = new AbortController()
-  const given = post(0, 'cart/chair', browser.signal)
-  await busy('carts', 'cart')
-  browser.abort()
-  await expect(given).rejects.toThrow()
-  expect(await post(1, 'cart/rug')).toBe('200 lamp rug')
-
-  const late = post(0, 'cart/table')
-  await busy('carts', 'cart')
-  expect(await post(1, 'cart/vase')).toMatch(/^409 LockTimeoutError: /)
-  slow?.kill('SIGSTOP')
-  const isFree = async (): Promise<void> =>
-    expect(await post(1, 'cart/vase')).toBe('200 lamp rug vase')
-  await vi.waitFor(isFree, 300_000)
-  slow?.kill('SIGCONT')
-  expect(await late).toMatch(/^503 /)
-
-  const cut = post(0, 'cart/table')
-  await busy('carts', 'cart')
-  slow?.kill('SIGKILL')
-  await expect(cut).rejects.toThrow()
-  expect(await post(1, 'cart/bed')).toBe('200 lamp rug vase bed')
-
-  quick?.kill('SIGTERM')
-  expect(await quick?.ended).toBe(0)
-})
 
 test.for([
   'guides/locks.md',
@@ -214,25 +160,6 @@ test('the line of the crontab works as it stands', async () => {
   expect([await machine.ended, readdirSync(cache)]).toEqual([0, ['new']])
 })
 
-test('leader.ts: a leader that stalled changes no plan until it leads again', async () => {
-  // It plans for ever, because a process that is stopped while it writes keeps the file of the database locked.
-  const first = start('leader', [file], forEver)
-  await first.said(/^plans 1$/)
-  const second = start('leader', [file], 100)
-  const term = termIn(await second.said(/ leads, /))
-  first.kill('SIGSTOP')
-  const next = termIn(await second.said(RegExp(`^process ${second.pid} leads, `)))
-  expect(next).toBeGreaterThan(term)
-  await second.said(/^plans 3$/)
-  first.kill('SIGCONT')
-  await first.said(/^the term of this process has ended/)
-  second.kill('SIGKILL')
-  await first.said(/^plans ([3-9]|\d\d)/)
-  expect(first.lines).not.toContain('plans 2')
-})
-
-const termIn = (line: string): bigint => BigInt(/\d+$/.exec(line)?.[0] ?? 0)
-
 test('file-cache.ts: all see one text, whoever stalled or was killed with changes in memory', async () => {
   const notes = join(folder, 'notes')
   const [first, second] = [start('file-cache', [notes]), start('file-cache', [notes])]
@@ -276,23 +203,4 @@ test('migrate.ts: what was half made is made again, and whoever comes later find
     'the schema has version 3',
     'the schema has version 3',
   ])
-})
-
-/** The last test, as most nodes are gone after it. */
-test('http-service.ts: answers 503 in time when the cluster has no majority', async () => {
-  const port = await getPort()
-  const service = start('http-service', [file, String(port)])
-  await service.said(/ready/)
-  for (const name of ['n2', 'n3']) {
-    const news = nodes.lines.find(
-      (line) => line.includes(`"event":"started"`) && line.includes(`"node":"${name}"`),
-    )
-    process.kill(JSON.parse(news ?? '').pid, 'SIGKILL')
-  }
-  const url = `http://127.0.0.1:${port}/cart/lamp`
-  const post = (): Promise<Response> => fetch(url, { method: 'POST' })
-  // The last node grants until its lease has run out.
-  let { status } = await post()
-  while (status === 200) ({ status } = await post())
-  expect(status).toBe(503)
 })

@@ -13,11 +13,9 @@ const inCheckout = (pattern: string) => fs.globSync(join(checkout, pattern))
 /** `member.ts` names another install. */
 const files = [
   ...inCheckout('{apps/{docs,node,cli},packages/{client,join-cluster}}/examples/*.ts'),
-  ...inCheckout('apps/docs/examples/four-languages/count.ts'),
+  ...inCheckout('apps/docs/examples/{service.*,four-languages/count.ts}'),
 ].filter((file) => basename(file) !== 'member.ts')
-const pages = inCheckout(
-  '{apps/docs/{guides/locks,operations/stores},packages/{client,join-cluster}/README}.md',
-)
+const pages = inCheckout('{apps/docs/guides/locks,packages/{client,join-cluster}/README}.md')
 
 const reader = await createEmptyFolder()
 const { folder } = reader
@@ -102,13 +100,16 @@ describe.skipIf(whyNoOtherNodes)('the examples (skipped without micromamba)', ()
     skip(!hasPostgres, 'PostgreSQL is not installed')
     const database = await startPostgres({ role: 'shop', trusts: true })
     onTestFinished(database.stop)
+    await database.sql(fs.readFileSync(join(folder, 'service.sql'), 'utf8'))
     const DATABASE_URL = database.urlOf()
     const ports = [await getPort(), await getPort()]
     const replicas = ports.map((port) =>
       serve(nodes[version], ['service.mjs'], { env: { DATABASE_URL, PORT: `${port}` } }),
     )
     for (const { says } of replicas) await says(/^ready$/m)
-    expect([await answerOf(ports[0], '42'), await answerOf(ports[1], '42')]).toEqual(['1\n', '2\n'])
+    // A new cluster may take longer to start than the service waits.
+    await expect.poll(() => answerOf(ports[0], '42'), { timeout: 60_000 }).toContain('"items":1')
+    expect(await answerOf(ports[1], '42')).toContain('"items":2')
   })
 
   describe('after npm pkg set type=module', () => {
@@ -125,10 +126,6 @@ describe.skipIf(whyNoOtherNodes)('the examples (skipped without micromamba)', ()
       await expectEnd(node, 'alone.ts', /^$/)
       await expectEnd(node, `${COMMAND} run journal -- ${node} fenced-append.ts journal a`, /^$/)
 
-      const port = await getPort()
-      await serve(node, ['http-service.ts', shop, `${port}`]).says(/ready/)
-      expect(await answerOf(port, 'cart-7/lamp')).toBe('lamp\n')
-      await serve(node, ['leader.ts', shop]).says(/plans 1/)
       const editor = serve(node, ['file-cache.ts', `notes-${version}`])
       editor.child.stdin?.end('a line\n\n')
       await editor.says(/^a line$/m)

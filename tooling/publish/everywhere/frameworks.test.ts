@@ -226,22 +226,25 @@ describe.skipIf(!hasRedis)('BullMQ (skipped without redis-server)', () => {
   })
 })
 
-/** Copies a program of another page, and lets its work pass the gate before `line`. */
-function gated(path: string, line: string, lock: string): string {
-  const docs = new URL('../../../apps/docs/', import.meta.url)
-  const text = readFileSync(new URL(path, docs), 'utf8')
-  const code = /## A whole service.*?```js\n(.*?)```/s.exec(text)?.[1] ?? text
+const example = (name: string): string =>
+  readFileSync(new URL(`../../../apps/docs/examples/${name}`, import.meta.url), 'utf8')
+
+/** Copies the manual's service, and lets its work pass the gate. */
+function gatedService(): string {
+  const [code, line] = [example('service.mjs'), 'const order =']
   expect(code).toContain(line)
-  cpSync(new URL('examples/database.ts', docs), join(reader.folder, 'database.mts'))
-  const body = code.replace(line, `await bill('42', { token: ${lock} })\n${line}`)
-  const whole = `import { bill } from './bill.mjs'\n${body.replace('database.ts', 'database.mts')}`
-  writeFileSync(join(reader.folder, 'gated.mts'), whole)
-  return 'gated.mts'
+  // The test's first request must not time out while the cluster starts.
+  const started = `await shop.request('started', { timeoutMs: Infinity }, String)`
+  const body = code
+    .replace(line, `await bill('42', { token })\n${line}`)
+    .replace('const server =', `${started}\nconst server =`)
+  writeFileSync(join(reader.folder, 'gated.mjs'), `import { bill } from './bill.mjs'\n${body}`)
+  return 'gated.mjs'
 }
 
 async function replica(file: string, env: NodeJS.ProcessEnv) {
   const PORT = `${await getPort()}`
-  const running = start([file, `${PORT}.db`, PORT], { ...env, PORT })
+  const running = start([file], { ...env, PORT })
   const listens = () =>
     new Promise<boolean>((resolve) => {
       const socket = createConnection(Number(PORT), '127.0.0.1', () => resolve(!!socket.destroy()))
@@ -294,33 +297,28 @@ describe('at SIGTERM, no two replicas overlap', () => {
     await expect(deploy('plain.mjs', await runningCluster())).rejects.toThrow('both replicas work')
   })
 
-  test('http-service.ts', async () => {
-    const file = gated('examples/http-service.ts', 'await askPrice', 'lock.token')
-    await deploy(file, await runningCluster())
-  })
-
   test.skipIf(!hasPostgres)('the whole service (skipped without PostgreSQL)', async () => {
     const postgres = await startPostgres()
     onTestFinished(() => postgres.stop())
-    const file = gated('operations/stores.md', 'const items =', 'token')
+    await postgres.sql(example('service.sql'))
     // The first replica has written its item, so its pool was still open.
-    const items = await deploy(file, { DATABASE_URL: postgres.urlOf(), HOME: reader.folder })
-    expect(Number(items)).toBeGreaterThan(1)
+    const order = await deploy(gatedService(), {
+      DATABASE_URL: postgres.urlOf(),
+      HOME: reader.folder,
+    })
+    expect(JSON.parse(order).items).toBeGreaterThan(1)
   })
 })
 
 describe('at SIGTERM, another replica takes over', () => {
-  test.for([
-    ['leader.ts', () => gated('examples/leader.ts', 'await delay', 'term.token'), /leads, term/],
-    ['cron.mjs', () => 'cron.mjs', /^skipped/m],
-  ] as const)('%s', async ([, prepare, standsBy]) => {
-    const [file, env] = [prepare(), await runningCluster()]
+  test('cron.mjs', async () => {
+    const [file, env] = ['cron.mjs', await runningCluster()]
     const old = start([file], env)
     await old.works()
     old.child.kill('SIGTERM')
     const next = start([file], env)
     const overlap = once(next.child, 'message').then(() => 'both replicas work')
-    const waits = next.says(standsBy).then(() => delay(500, 'waits'))
+    const waits = next.says(/^skipped/m).then(() => delay(500, 'waits'))
     expect(await Promise.race([overlap, waits])).toBe('waits')
     old.child.send('finish')
     await old.ends(0)

@@ -1,7 +1,7 @@
 /** Bundlers and test runners as they come, without a line of configuration, after each kind of install. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { copyFile, mkdir, readdir, rename, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { hasPostgres, startPostgres } from '@holdfast/servers'
@@ -190,12 +190,4 @@ describe.each([
   testEmbedUnderFlags()
 
   testNext(folder)
-
-  test.runIf(install === installRoot)('the service of the manual runs as it is', async () => {
-    for (const file of ['http-service.ts', 'database.ts']) {
-      await copyFile(join('apps/docs/examples', file), join(consumer.folder, file))
-    }
-    const words = (port: string) => ['--no-warnings', 'http-service.ts', 'shop.db', port]
-    expect(await ask(words, /ready/, 'cart/lamp')).toBe('lamp\n')
-  })
 })

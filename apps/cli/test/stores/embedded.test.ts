@@ -1,14 +1,13 @@
 // @module-tag slow
 /** Programs that embed their node, as real processes. */
 import { spawn, spawnSync } from 'node:child_process'
-import { chownSync, readFileSync, utimesSync } from 'node:fs'
+import { chownSync, utimesSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 import { setTimeout } from 'node:timers/promises'
-import getPort from 'get-port'
 import { expect, onTestFinished, test } from 'vitest'
 import { SOURCE, watch } from '../support/running.ts'
 import { programOf, sourceOf } from './programs.ts'
-import { find, newFolder, startPostgres, urlAt } from './servers.ts'
+import { newFolder } from './servers.ts'
 
 const HOLDER = `
   import { embed } from 'holdfast/node'
@@ -168,29 +167,4 @@ test('a program that must wait says for whom, and how long', async () => {
   await first.ended
   const { stderr } = start({ TMPDIR: newFolder() })
   await expect.poll(stderr).toMatch(/holdfast waits for first, .* takes over in \d{4} s/)
-})
-
-test.runIf(find('initdb'))('the service of the manual (skipped without PostgreSQL)', async () => {
-  const { port, sql } = await startPostgres()
-  const page = readFileSync(new URL(sourceOf('apps/docs/operations/stores.md')), 'utf8')
-  const [, service] = /## A whole service.*?```js\n(.*?)```/s.exec(page)
-  const { start } = programOf(service)
-  const ports = [await getPort(), await getPort()]
-  const replicas = ports.map((PORT) => start({ DATABASE_URL: urlAt(port), PORT, EVERY_MS: 6_000 }))
-  await Promise.all(replicas.map(({ said }) => said('ready')))
-  const order = async (at: number) => (await fetch(`http://127.0.0.1:${ports[at % 2]}/42`)).ok
-  const done = await Promise.all(Array.from({ length: 20 }, (_, at) => order(at)))
-  expect(done).toContain(true)
-  expect(Number(sql('SELECT items FROM orders'))).toBe(done.filter(Boolean).length)
-  // A holder with a later token has been at the row.
-  sql('UPDATE orders SET fence = 2 * fence')
-  expect(await order(0)).toBe(false)
-  const reports = () => replicas.flatMap(({ stdout }) => stdout().match(/report \d+/g) ?? [])
-  await expect.poll(reports).not.toEqual([])
-  for (const { child } of replicas) child.kill('SIGTERM')
-  for (const { ended } of replicas) expect(await ended).toMatchObject({ code: 0 })
-  expect(new Set(reports()).size).toBe(reports().length)
-  expect(
-    JSON.parse(sql("SELECT record FROM holdfast WHERE cluster NOT LIKE '%.%'")).view.members,
-  ).toEqual([])
 })

@@ -145,6 +145,7 @@ func TestRanges(t *testing.T) {
 	is(t, try(b, t.Name(), &Options{Range: &Range{0, 100}}), ErrBusy)
 	waiter := ask(background, b, t.Name(), &Options{Range: &Range{200, 200}})
 	<-lock.Blocking()
+	equal(t, lock.WantedRange(), Range{200, 200})
 	must(t, try(b, t.Name(), &Options{Range: &Range{0, 99}, AnyOrder: true}))
 	must(t, lock.Convert(background, EX, &ConvertOptions{Range: &Range{100, 199}}))
 	must(t, waiter.granted(t).Unlock(background))

@@ -190,6 +190,7 @@ var handlers = map[string]func(*connection, *reply){
 	},
 	"blocking": func(c *connection, r *reply) {
 		if lock := c.locks[r.Lock]; lock != nil {
+			lock.wanted = r.grant().span
 			lock.notify(r.Mode)
 		}
 	},

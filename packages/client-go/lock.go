@@ -29,6 +29,7 @@ type Lock struct {
 	granted  bool
 	gone     error
 	contexts []*liveContext
+	wanted   Range    // of the latest notice
 	unseen   *receipt // of the last grant, until its caller has it
 }
 
@@ -77,6 +78,13 @@ func (l *Lock) Value() (value []byte, valid bool) {
 // It needs [Options.Notify], keeps only the latest notice, and is closed with the lock's end.
 // A notice that follows a grant comes only after the call with that grant has returned.
 func (l *Lock) Blocking() <-chan Mode { return l.blocking }
+
+// WantedRange returns the range of the latest notice of [Lock.Blocking].
+func (l *Lock) WantedRange() Range {
+	l.conn.mu.Lock()
+	defer l.conn.mu.Unlock()
+	return l.wanted
+}
 
 // BackUp returns nil when the lock would survive the crash of its node.
 // Only a single-node cluster needs this call.

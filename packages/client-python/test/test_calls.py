@@ -107,6 +107,14 @@ def test_an_unlocked_lock_is_not_trusted(name):
         pass
 
 
+def test_a_holder_gives_up_the_wanted_range(name):
+    def give_way(held, _):
+        held.convert("EX", range=(0, held.wanted_range[0] - 1))
+
+    with lock(name, on_blocking=give_way) as first, lock(name, range=(50, 99), timeout=10):
+        assert (first.wanted_range, first.range) == ((50, 99), (0, 49))
+
+
 def test_a_blocking_callback_may_wait(name):
     heard = queue.SimpleQueue()
 

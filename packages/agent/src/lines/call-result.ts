@@ -1,6 +1,6 @@
 import { LockTimeoutError } from '@holdfast/client'
 import { messageOf } from '@holdfast/primitives/internal'
-import type { CompletionEvent } from '@holdfast/session/internal'
+import type { CompletionEvent, LockRange } from '@holdfast/session/internal'
 import { hexOfBytes } from './hex.ts'
 import type { CallResult } from './types.ts'
 
@@ -21,15 +21,21 @@ export function failureOf(error: unknown): CallResult {
   return { outcome: 'refused', ...FAILURES[code], reason: cycle ?? messageOf(error) }
 }
 
+/** Converts a range to the fields of a protocol line. */
+export function endsOf(range: LockRange | undefined): Pick<CallResult, 'start' | 'end'> {
+  return { start: range?.start.toString(), end: range?.end.toString() }
+}
+
 /** Converts a completion event to the fields of a protocol line. */
 export function callResultOf(completion: CompletionEvent): CallResult {
   const { outcome, mode, token, range, value, demoted, alternate, reason, code } = completion
+  const { start, end } = endsOf(range)
   return {
     outcome,
     mode,
     token: token?.toString(),
-    start: range?.start.toString(),
-    end: range?.end.toString(),
+    start,
+    end,
     value: value && hexOfBytes(value.bytes),
     valid: value?.valid,
     demoted,

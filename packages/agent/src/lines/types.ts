@@ -77,6 +77,11 @@ export interface Holder extends Pick<CallResult, 'mode' | 'token' | 'start' | 'e
   readonly orphan: boolean | undefined
 }
 
+/** What a blocked call waits for. */
+export interface Wanted extends Pick<CallResult, 'start' | 'end'> {
+  readonly mode: LockMode
+}
+
 /** Why a lock was lost, or why the agent stopped serving a program. */
 export interface EndCause {
   readonly reason: string
@@ -98,7 +103,7 @@ export type AgentLine =
       readonly call: number
       readonly lock: number | undefined
     } & CallResult)
-  | { readonly kind: 'blocking'; readonly lock: number; readonly mode: LockMode }
+  | ({ readonly kind: 'blocking'; readonly lock: number } & Wanted)
   | ({ readonly kind: 'lost'; readonly lock: number } & EndCause)
   | { readonly kind: 'recall'; readonly recall: number }
   | { readonly kind: 'refused'; readonly reason: string }

@@ -132,8 +132,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
     if (input.kind === 'line') this.#onLine(input.line, now)
     else if (input.kind === 'completed') this.#onCompleted(input.open, input.result, now)
     else if (input.kind === 'unlocked') this.#calls.forget(input.lock)
-    else if (input.kind === 'blocking')
-      this.#write({ kind: 'blocking', lock: input.lock.own, mode: input.mode })
+    else if (input.kind === 'blocking') this.#write({ ...input, lock: input.lock.own })
     else if (input.kind === 'lost') this.#onLost(input, now)
     else if (input.kind === 'holder') this.#write(input)
     else if (input.kind === 'connected') {

@@ -1,7 +1,7 @@
 /** Inputs and outputs of the state machine that serves one program. */
 import type { Instant } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
-import type { LockMode, ResourceName } from '@holdfast/session/internal'
+import type { ResourceName } from '@holdfast/session/internal'
 import type {
   AgentLine,
   CallLine,
@@ -10,6 +10,7 @@ import type {
   Hello,
   Holder,
   ProgramLine,
+  Wanted,
 } from '../lines/types.ts'
 
 /** A lock of the program, from its request until it is gone. */
@@ -67,7 +68,7 @@ export type AgentInput<Port> =
   /** The expiry of the session lease, and of its base lease if that is earlier. A change precedes any other input. */
   | { readonly kind: 'trust'; readonly until: Instant; readonly baseUntil?: Instant }
   | { readonly kind: 'completed'; readonly open: OpenCall; readonly result: CallResult }
-  | { readonly kind: 'blocking'; readonly lock: ProgramLock; readonly mode: LockMode }
+  | ({ readonly kind: 'blocking'; readonly lock: ProgramLock } & Wanted)
   | ({ readonly kind: 'holder'; readonly call: number } & Holder)
   | { readonly kind: 'unlocked'; readonly lock: ProgramLock }
   | {

@@ -3,7 +3,7 @@ import { SessionClosedError } from '@holdfast/client'
 import { judge, RETRY_MS, type Session } from '@holdfast/client/internal'
 import type { LockCall, ResourceName } from '@holdfast/session/internal'
 import { delay } from '@holdfast/transport/timers'
-import { callResultOf } from '../lines/call-result.ts'
+import { callResultOf, endsOf } from '../lines/call-result.ts'
 import { endCauseOf } from '../lines/end-cause.ts'
 import type { CallResult } from '../lines/types.ts'
 import type { OpenCall, ProgramLock } from '../rules/types.ts'
@@ -63,7 +63,7 @@ export function makeCall(session: Session, recipes: RecipeCalls, open: OpenCall,
     call,
     {
       resource: lock.resource,
-      heardBlocking: (mode) => emit({ kind: 'blocking', lock, mode }),
+      heardBlocking: (mode, range) => emit({ kind: 'blocking', lock, mode, ...endsOf(range) }),
       heardUnlocked: () => emit({ kind: 'unlocked', lock }),
       heardLost: (why) => emit({ kind: 'lost', lock, why: endCauseOf(why) }),
     },

@@ -63,7 +63,7 @@ class Claim(Answer):
     #: Its lockspace and name, as fields.
     resource = ""
     cause: Fields | None = None
-    on_blocking: Callable[[str], None] | None = None
+    on_blocking: Callable[[Fields], None] | None = None
     #: Unlocks without waiting.
     drop: Callable[..., None] | None = None
     #: Calls `drop` when the lock's block is gone.
@@ -558,7 +558,7 @@ class Connection:
             if kind == "lost":
                 claim.lose(fields)
             elif claim.on_blocking is not None:
-                claim.on_blocking(fields["mode"])
+                claim.on_blocking(fields)
 
     def _complete(self, fields: Fields) -> None:
         call = self._calls.get(fields["call"])

@@ -75,6 +75,8 @@ class Grant:
     value: bytes | None = None
     #: False without `use_value`, and after a writer has died or has used `invalidate`.
     value_valid = False
+    #: In `on_blocking`, the range that the other call wants.
+    wanted_range = WHOLE
     _number = 0
     _token: int | None = None
     #: The thread whose `with` block has unlocked.

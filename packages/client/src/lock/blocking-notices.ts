@@ -4,13 +4,15 @@
  * Invariant: the program sees a grant before the notices that follow it. A grant reaches the program through any
  * number of promises, so a notice in the same turn of the event loop waits for the next turn.
  */
-import type { LockMode } from '@holdfast/session/internal'
+import type { LockMode, LockRange } from '@holdfast/session/internal'
 import { setImmediate } from '@holdfast/transport/timers'
 import { inContext, runCallbackSafely } from '../base/callbacks.ts'
 import { LockLostError, LockUnlockedError } from '../base/errors.ts'
 import type { Session } from '../session/session.ts'
 
-type Callback = (wanted: LockMode) => unknown
+/** The arguments of a blocking callback. */
+export type Notice = readonly [wanted: LockMode, range?: LockRange]
+type Callback = (...notice: Notice) => unknown
 
 interface Owner {
   readonly home: Session
@@ -20,8 +22,8 @@ interface Owner {
 export class BlockingNotices {
   readonly #lock: Owner
   /** Maps each callback to a copy bound to the async context in which it was registered. */
-  readonly #callbacks = new Map<Callback, Callback>()
-  readonly #due: (readonly [Callback, LockMode])[] = []
+  readonly #callbacks = new Map<Callback, (wanted: Notice) => unknown>()
+  readonly #due: (readonly [Callback, Notice])[] = []
   #grantTurn: number | undefined
   #call: Promise<unknown> | undefined
 
@@ -30,8 +32,11 @@ export class BlockingNotices {
   }
 
   /** `wanted` is what the lock blocks already. Returns a function that removes the callback. */
-  add(callback: Callback, wanted: LockMode | undefined): () => void {
-    this.#callbacks.set(callback, inContext(callback))
+  add(callback: Callback, wanted: Notice | undefined): () => void {
+    this.#callbacks.set(
+      callback,
+      inContext((notice) => callback(...notice)),
+    )
     // A wrapper may register the callback before it passes the grant on.
     this.onGrant()
     if (wanted !== undefined) this.#notify(callback, wanted)
@@ -52,7 +57,7 @@ export class BlockingNotices {
     call.then(end, end)
   }
 
-  onNotice(wanted: LockMode): void {
+  onNotice(wanted: Notice): void {
     for (const callback of [...this.#callbacks.keys()]) this.#notify(callback, wanted)
   }
 
@@ -60,7 +65,7 @@ export class BlockingNotices {
     this.#callbacks.clear()
   }
 
-  #notify(callback: Callback, wanted: LockMode): void {
+  #notify(callback: Callback, wanted: Notice): void {
     const mustWait = this.#due.length > 0 || this.#call || this.#lock.home.isTurn(this.#grantTurn)
     if (!mustWait) this.#run(callback, wanted)
     else if (this.#due.push([callback, wanted]) === 1) this.#runDueLater()
@@ -74,7 +79,7 @@ export class BlockingNotices {
     })
   }
 
-  #run(callback: Callback, wanted: LockMode): void {
+  #run(callback: Callback, wanted: Notice): void {
     if (this.#lock.isUnlocked) return
     runLockCallback(this.#lock, () => this.#callbacks.get(callback)?.(wanted))
   }

@@ -21,6 +21,7 @@ import {
   KeptUses,
   type LockEnd,
   type LockMode,
+  type LockRange,
   type ResourceName,
 } from '@holdfast/session/internal'
 import { type Name, nameOf } from '../base/name.ts'
@@ -158,9 +159,9 @@ export class KeptLock implements KeptLockLink {
     this.leave()
   }
 
-  heardBlocking(wanted: LockMode): void {
+  heardBlocking(wanted: LockMode, range?: LockRange): void {
     this.end()
-    this.#use?.heardBlocking(wanted)
+    this.#use?.heardBlocking(wanted, range)
   }
 
   heardUnlocked(): void {

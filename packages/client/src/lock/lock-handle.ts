@@ -58,11 +58,12 @@ export interface LockHandle {
   /** Cancels a waiting request or conversion. It then ends as `cancelled`, unless it was granted before. */
   cancel(flags?: CancelFlags): Promise<Completion>
   /**
-   * Sets a callback that gets the wanted mode when this lock blocks another session. If it does already, the
+   * Sets a callback that gets the wanted mode when this lock blocks another session, and the wanted range unless
+   * that is the whole resource. If the lock blocks one already, the
    * callback runs in the next turn of the event loop. It never overtakes an earlier grant: the code that awaits
    * that grant runs first. Returns a function that removes the callback.
    */
-  onBlocking(callback: (wanted: LockMode) => unknown): () => void
+  onBlocking(callback: (wanted: LockMode, range?: LockRange) => unknown): () => void
 }
 
 export function completionOf({ kind: of }: LockCall, event: CompletionEvent): Completion {

@@ -11,7 +11,7 @@ import type {
 } from '@holdfast/session/internal'
 import type { LockLostError } from '../base/errors.ts'
 import { rangeOf } from '../base/name.ts'
-import type { BlockingNotices } from './blocking-notices.ts'
+import type { BlockingNotices, Notice } from './blocking-notices.ts'
 import type { ConvertFlags } from './granted-lock-options.ts'
 import type { Completion } from './lock-handle.ts'
 import type { LockTreeNode } from './lock-tree-node.ts'
@@ -20,7 +20,7 @@ import { lockOptions, OF_CONVERT } from './option-names.ts'
 /** The callbacks that a program gives to `enqueue`. */
 export interface HandleCallbacks {
   readonly onCompletion?: ((completion: Completion) => unknown) | undefined
-  readonly onBlocking?: ((wanted: LockMode) => unknown) | undefined
+  readonly onBlocking?: ((wanted: LockMode, range?: LockRange) => unknown) | undefined
 }
 
 /** The call that asks for a lock. */
@@ -36,8 +36,8 @@ export interface Extras {
   completion?: Promise<Completion>
   onCompletion?: ((completion: Completion) => unknown) | undefined
   notices?: BlockingNotices
-  /** The mode that another session waits for because of this lock. */
-  blockedMode?: LockMode | undefined
+  /** What another session waits for because of this lock. */
+  blocked?: Notice | undefined
   /** The conversions that have no answer yet. */
   conversions?: Extract<LockCall, { readonly kind: 'convert' }>[]
   onEnd?: () => void

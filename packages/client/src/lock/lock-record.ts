@@ -24,7 +24,7 @@ import { shareClass } from '../base/copies.ts'
 import { LockLostError, type LockSubject, LockUnlockedError } from '../base/errors.ts'
 import type { Session, Settle } from '../session/session.ts'
 import type { Waiter } from '../session/task-reporter.ts'
-import { BlockingNotices, runLockCallback } from './blocking-notices.ts'
+import { BlockingNotices, type Notice, runLockCallback } from './blocking-notices.ts'
 import type { CancelFlags, ConvertFlags, UnlockFlags } from './granted-lock-options.ts'
 import { type Completion, completionOf, grantOf, type LockHandle } from './lock-handle.ts'
 import {
@@ -151,7 +151,7 @@ export class LockRecord implements LockHandle, LockListener {
   }
 
   get isBlocking(): boolean {
-    return this.#extras?.blockedMode !== undefined
+    return this.#extras?.blocked !== undefined
   }
 
   get session(): string {
@@ -309,8 +309,8 @@ export class LockRecord implements LockHandle, LockListener {
     })
   }
 
-  onBlocking(callback: (wanted: LockMode) => unknown): () => void {
-    return this.notices.add(callback, this.#extras?.blockedMode)
+  onBlocking(callback: (wanted: LockMode, range?: LockRange) => unknown): () => void {
+    return this.notices.add(callback, this.#extras?.blocked)
   }
 
   get notices(): BlockingNotices {
@@ -403,14 +403,14 @@ export class LockRecord implements LockHandle, LockListener {
     if (mode === this.lastMode) return
     this.lastMode = mode
     // The node will send a new notice.
-    if (this.#extras !== undefined) this.#extras.blockedMode = undefined
+    if (this.#extras !== undefined) this.#extras.blocked = undefined
   }
 
   #applyGrant(call: LockCall, event: CompletionEvent): void {
     const { token, range, value, demoted } = event
     const mode = event.mode ?? ('mode' in call ? call.mode : this.lastMode)
-    if (this.#extras?.blockedMode && (demoted || forgetsWhatItBlocks(this.claim, { mode, range })))
-      this.#extras.blockedMode = undefined
+    if (this.#extras?.blocked && (demoted || forgetsWhatItBlocks(this.claim, { mode, range })))
+      this.#extras.blocked = undefined
     if (this.#phase === 'requested') this.#phase = 'granted'
     this.lastMode = mode
     this.#token = newerToken(this.#token, token)
@@ -442,9 +442,10 @@ export class LockRecord implements LockHandle, LockListener {
     this.abortSignal()
   }
 
-  heardBlocking(wanted: LockMode): void {
-    this.#ensureExtras().blockedMode = wanted
-    this.#extras?.notices?.onNotice(wanted)
+  heardBlocking(wanted: LockMode, range?: LockRange): void {
+    const notice: Notice = range === undefined ? [wanted] : [wanted, range]
+    this.#ensureExtras().blocked = notice
+    this.#extras?.notices?.onNotice(notice)
   }
 }
 shareClass('LockRecord', LockRecord)

@@ -1,5 +1,5 @@
 /** The options of calls that ask for a lock. */
-import type { LockMode } from '@holdfast/session/internal'
+import type { LockMode, LockRange } from '@holdfast/session/internal'
 import type { Name, RangeLike } from '../base/name.ts'
 import type { Flags } from './granted-lock-options.ts'
 import type { Lock } from './lock.ts'
@@ -92,8 +92,8 @@ interface HandleOptions extends CommonOptions {
    * notices. Never runs synchronously within a call.
    */
   readonly onCompletion?: (completion: Completion) => unknown
-  /** Gets the mode that another session waits for because of this lock. */
-  readonly onBlocking?: (wanted: LockMode) => unknown
+  /** Gets the mode that another session waits for because of this lock, and its range if it has one. */
+  readonly onBlocking?: (wanted: LockMode, range?: LockRange) => unknown
 }
 
 /** All flags of a request. `notify` defaults to true when there is an `onBlocking`. */

@@ -142,7 +142,10 @@ function eventOf(output: SessionOutput): RawEvent | undefined {
   if (kind === 'completed') return output.completion
   // No `RawCall` is answered by `saved` or `reserved`.
   if (kind === 'answered') return output.answer as RawEvent | undefined
-  if (kind === 'blocking') return { kind, lock: output.lock, mode: output.mode }
+  if (kind === 'blocking') {
+    const { listener: _, ...event } = output
+    return event
+  }
   if (kind === 'lost') return { kind, lock: output.lock }
   if (kind === 'recovery') return output.recovery
   return kind === 'leaving' ? output : undefined

@@ -4,6 +4,7 @@ import type { NodeId } from '@holdfast/primitives'
 import { flag, has, traits } from '../model/flags.ts'
 import { priorityDefault } from '../model/limits.ts'
 import { canWrite, isCompatible } from '../model/lock-mode.ts'
+import { copyRange, overlaps } from '../model/range.ts'
 import { valueMove } from '../model/value-block.ts'
 import { unknownCycle } from '../protocol/deadlock-messages.ts'
 import type { Held, MasterMessage } from '../protocol/lock-messages.ts'
@@ -195,11 +196,13 @@ export function onCancelDone(engine: Services, lock: HeldLock, answer: CancelDon
  * Delivers a blocking callback, unless the lock no longer conflicts. A converting lock that wants that same
  * mode is in a conversion deadlock, so its session is notified too.
  */
-export function onBlocking(engine: Services, lock: HeldLock, { mode }: Blocking): void {
+export function onBlocking(engine: Services, lock: HeldLock, { mode, range }: Blocking): void {
   if (lock.granted === undefined || lock.unlock !== undefined || lock.pending?.isAhead === true)
     return
   // An orphan's session may still be open, but no longer holds the lock.
   if (lock.survival?.orphan !== undefined) return
   if (isCompatible(lock.granted, mode) && lock.pending?.mode !== mode) return
-  engine.event(lock.session, { kind: 'blocking', lock: lock.sessionLock, mode })
+  if (!overlaps(lock.range, range)) return
+  const event = { kind: 'blocking', lock: lock.sessionLock, mode } as const
+  engine.event(lock.session, range === undefined ? event : { ...event, range: copyRange(range) })
 }

@@ -2,6 +2,7 @@
  * Blocking callbacks (BASTs): the master notifies a holder that its lock blocks another call. See
  * `docs/calls.md` for the rules.
  */
+import type { Claim } from '../model/conversion.ts'
 import { flag, has } from '../model/flags.ts'
 import {
   conflictsWith,
@@ -11,7 +12,7 @@ import {
   rankOf,
 } from '../model/lock-mode.ts'
 import { permitsMax } from '../model/permits.ts'
-import { overlaps } from '../model/range.ts'
+import { covers, isSame, overlaps } from '../model/range.ts'
 import type { Job } from '../services/long-work.ts'
 import { haveSameOwner } from './claims.ts'
 import type { Notified } from './copy-fields.ts'
@@ -70,12 +71,14 @@ function notifyAll(
 
 function notifyByLock(master: MasterServices, resource: Resource): void {
   const { changedWants = [], listeners, granted = [] } = resource.notices
+  // These hear of one call only, however many have changed.
+  const justGranted = changedWants.length > 0 && granted.length > 0 ? new Set(granted) : undefined
   for (const { copy: waiter, mode, range } of changedWants) {
     const holders = listeners?.conflicting(mode, range, bulkMin) ?? []
     if (holders.length === bulkMin) notifyLater(master, resource, { mode, range, isDenied: false })
     else
       for (const copy of holders.filter((holder) => !haveSameOwner(holder, waiter)))
-        notify(master, copy, highestBlocked(copy))
+        notify(master, copy, highestBlocked(copy), justGranted?.has(copy) ? undefined : waiter)
   }
   for (const copy of granted) notifyGranted(master, copy, highestBlocked(copy))
   const { first } = resource.waiting
@@ -89,18 +92,54 @@ function notifyPermitHolders(master: MasterServices, { parts, notices }: Resourc
   for (; copy && !copy.notified?.ofDenied && holders.length <= permitsMax; copy = copy.before)
     holders.push(copy)
   for (const holder of holders)
-    if (holder.placed && has(holder.traits, flag.notify)) notifyOfDenied(master, holder, 'EX')
+    if (holder.placed && has(holder.traits, flag.notify))
+      notifyOfDenied(master, holder, { mode: 'EX' })
 }
 
 function notifyGranted(master: MasterServices, copy: MasterCopy, mode: LockMode | undefined): void {
   if (copy.queue === 'granted' && copy.placed) notify(master, copy, mode)
 }
 
-function notify(master: MasterServices, copy: MasterCopy, mode: LockMode | undefined): void {
+/**
+ * `mode` is the highest one that the holder blocks. `changed` has begun or ceased to want its mode.
+ *
+ * Invariant: the range that a holder has heard last is still wanted, unless it blocks nobody. So a holder that
+ * gives up each range it hears of ends up blocking nobody, and a step costs it one notification.
+ */
+function notify(
+  master: MasterServices,
+  copy: MasterCopy,
+  mode: LockMode | undefined,
+  changed?: MasterCopy,
+): void {
   if (!has(copy.traits, flag.notify) || isStranded(copy)) return
-  const shouldNotify = mode !== undefined && isHigher(mode, copy.notified?.ofWaiter)
-  noteWaiter(copy, mode)
-  if (shouldNotify) master.send(copy.holder, { kind: 'blocking', lock: copy.lock, mode })
+  const { ofWaiter, named } = copy.notified ?? NOTHING
+  const known = named?.wanted.range
+  const isRise = mode !== undefined && isHigher(mode, ofWaiter)
+  if (mode === undefined) noteWaiter(copy, undefined, undefined)
+  else if (!isRise && changed?.wanted && wantsMore(changed, copy, known)) {
+    noteWaiter(copy, mode, { waiter: changed, wanted: changed.wanted })
+    send(master, copy, changed.wanted)
+  } else if (!isRise && named?.waiter.placed && named.waiter.wanted === named.wanted)
+    noteWaiter(copy, mode, named)
+  else {
+    const waiter = copy.resource.wants.firstPart(copy, mode, copy.range)
+    const range = waiter?.wanted?.range
+    noteWaiter(copy, mode, waiter?.wanted && { waiter, wanted: waiter.wanted })
+    if (isRise || !isSame(range, known)) send(master, copy, { mode, range })
+  }
+}
+
+const NOTHING: Notified = { ofWaiter: undefined, ofDenied: undefined }
+
+/** True if the holder blocks this call, which wants something outside the range that the holder knows of. */
+function wantsMore(waiter: MasterCopy, holder: MasterCopy, known: Claim['range']): boolean {
+  return !covers(known, waiter.wanted?.range) && waiter.placed && isBlocking(holder, waiter)
+}
+
+function send(master: MasterServices, { holder, lock }: MasterCopy, { mode, range }: Claim): void {
+  const notice = { kind: 'blocking', lock, mode } as const
+  master.send(holder, range === undefined ? notice : { ...notice, range })
 }
 
 /** Most locks are notified only of waiters. Those locks share these objects, so that a notice allocates none. */
@@ -109,9 +148,13 @@ const ofWaiters: readonly Notified[] = lockModes.map((ofWaiter) => ({
   ofDenied: undefined,
 }))
 
-function noteWaiter(copy: MasterCopy, ofWaiter: LockMode | undefined): void {
+function noteWaiter(
+  copy: MasterCopy,
+  ofWaiter: LockMode | undefined,
+  named: Notified['named'],
+): void {
   const ofDenied = copy.notified?.ofDenied
-  if (ofDenied !== undefined) copy.notified = { ofWaiter, ofDenied }
+  if (ofDenied !== undefined || named !== undefined) copy.notified = { ofWaiter, named, ofDenied }
   else copy.notified = ofWaiter && ofWaiters[rankOf(ofWaiter)]
 }
 
@@ -124,7 +167,8 @@ function lowerNotified(copy: MasterCopy): void {
   const noted = copy.notified?.ofWaiter
   if (noted === undefined) return
   const mode = highestBlocked(copy)
-  if (mode === undefined || rankOf(mode) < rankOf(noted)) noteWaiter(copy, mode)
+  if (mode === undefined || rankOf(mode) < rankOf(noted))
+    noteWaiter(copy, mode, mode && copy.notified?.named)
 }
 
 function highestByMode(granted: LockMode, bits: number): LockMode | undefined {
@@ -141,7 +185,7 @@ function highestBlocked(copy: MasterCopy): LockMode | undefined {
 
 /**
  * Notifies the holders that block a denied call (`tellHolders`), converting ones included. A holder is
- * notified of a mode once, unless its own mode or range changes.
+ * notified once of a call that is repeated, unless its own mode or range changes.
  */
 export function notifyBlockers(master: MasterServices, waiter: WantingCopy): void {
   const { resource, wanted } = waiter
@@ -151,20 +195,22 @@ export function notifyBlockers(master: MasterServices, waiter: WantingCopy): voi
     notifyLater(master, resource, { mode, range, owner: waiter.owner, isDenied: true })
   master.countVisits(resource.converting.size)
   for (const copy of [...listening, ...resource.converting]) {
-    if (!isHigher(mode, copy.notified?.ofWaiter) || !isBlocking(copy, waiter)) continue
-    if (has(copy.traits, flag.notify)) notifyOfDenied(master, copy, mode)
+    if (knowsFromWaiter(copy, wanted) || !isBlocking(copy, waiter)) continue
+    if (has(copy.traits, flag.notify)) notifyOfDenied(master, copy, wanted)
   }
 }
 
-function notifyOfDenied(master: MasterServices, copy: MasterCopy, mode: LockMode): void {
-  if (!isStranded(copy)) notifyOnce(master, copy, mode)
+function knowsFromWaiter({ notified }: MasterCopy, { mode, range }: Claim): boolean {
+  return !isHigher(mode, notified?.ofWaiter) && covers(notified?.named?.wanted.range, range)
 }
 
-/** Notifies a holder of a mode, unless an earlier call of this function has named one as high. */
-function notifyOnce(master: MasterServices, copy: MasterCopy, mode: LockMode): void {
-  if (!isHigher(mode, copy.notified?.ofDenied)) return
-  copy.notified = { ofWaiter: copy.notified?.ofWaiter, ofDenied: mode }
-  master.send(copy.holder, { kind: 'blocking', lock: copy.lock, mode })
+/** Notifies a holder, unless the last call of this function has named as much. */
+function notifyOfDenied(master: MasterServices, copy: MasterCopy, { mode, range }: Claim): void {
+  const { ofWaiter, named, ofDenied } = copy.notified ?? NOTHING
+  if (isStranded(copy) || (!isHigher(mode, ofDenied?.mode) && covers(ofDenied?.range, range)))
+    return
+  copy.notified = { ofWaiter, named, ofDenied: { mode, range } }
+  send(master, copy, { mode, range })
 }
 
 /**
@@ -179,7 +225,7 @@ export function notifyKeptLocks(master: MasterServices, { resource, wanted }: Wa
     for (const copy of listeners.whole(other)) {
       if (visitsLeft === 0) return
       visitsLeft -= 1
-      if (has(copy.traits, flag.keep)) notifyOfDenied(master, copy, wanted.mode)
+      if (has(copy.traits, flag.keep)) notifyOfDenied(master, copy, wanted)
     }
   }
 }
@@ -234,10 +280,10 @@ function notifyInTurn(
   if (!isDenied) notifyGranted(master, copy, highestBlocked(copy))
   else if (
     copy.placed &&
-    isHigher(mode, copy.notified?.ofWaiter) &&
+    !knowsFromWaiter(copy, { mode, range }) &&
     !haveSameOwner(copy, { owner })
   ) {
     const blocks = !isCompatible(copy.granted ?? 'NL', mode) && overlaps(copy.range, range)
-    if (blocks && has(copy.traits, flag.notify)) notifyOfDenied(master, copy, mode)
+    if (blocks && has(copy.traits, flag.notify)) notifyOfDenied(master, copy, { mode, range })
   }
 }

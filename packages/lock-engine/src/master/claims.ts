@@ -67,6 +67,13 @@ export class Claims<Item extends Claimant> {
     return this.#parts?.[rank]?.someOther(range, item.owner ?? item) === true
   }
 
+  /** Of the claims that `includes` finds, the one that starts first. `undefined` if one has the whole resource. */
+  firstPart(item: Item, mode: LockMode, range: LockRange | undefined): Item | undefined {
+    const rank = rankOf(mode)
+    if ((this.#whole?.[rank] ?? 0) > this.#countOwn(item, mode, undefined)) return undefined
+    return this.#parts?.[rank]?.first(range, item.owner ?? item)
+  }
+
   /** Calls `visit` for each conflicting claim on a part of the resource, except those of `owner`. Stops when `visit` returns true. */
   somePart(
     mode: LockMode,

@@ -5,6 +5,7 @@
  * mode or a pending call; each queue of a resource uses them.
  */
 import type { Instant } from '@holdfast/primitives'
+import type { Claim } from '../model/conversion.ts'
 import type { LockId } from '../model/lock-id.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { LockParams } from '../model/lock-params.ts'
@@ -46,8 +47,10 @@ interface Grant {
 /** The highest modes sent in blocking notifications since the lock last changed its mode or range. */
 export interface Notified {
   readonly ofWaiter: LockMode | undefined
-  /** Of calls that were denied instead of queued. */
-  readonly ofDenied: LockMode | undefined
+  /** The queued call that was named last, and what it wanted then. May be absent if that was everything. */
+  readonly named?: { readonly waiter: CopyFields; readonly wanted: Claim } | undefined
+  /** Of the last call that was denied instead of queued. */
+  readonly ofDenied: Claim | undefined
 }
 
 /** From a request or a conversion to its answer. */

@@ -78,6 +78,17 @@ export class IntervalTree<Item> {
     return someOther(this.#root, startOf(range), endOf(range), party)
   }
 
+  /** The first item that `some` visits. */
+  first(range: LockRange | undefined, except: unknown): Item | undefined {
+    let found: Item | undefined
+    const take = (item: Item): boolean => {
+      found = item
+      return true
+    }
+    this.some(range, take, except)
+    return found
+  }
+
   /** All overlapping items, in the order of `some`. The tree may change afterwards. */
   overlapping(range: LockRange | undefined): readonly Item[] {
     const found: Item[] = []

@@ -121,8 +121,13 @@ export type EngineEvent =
       /** A machine-readable reason for the refusal. */
       readonly code?: RefusalCode
     }
-  /** Another call waits for a mode that this lock blocks. */
-  | { readonly kind: 'blocking'; readonly lock: number; readonly mode: LockMode }
+  /** Another call waits for a mode that this lock blocks. It wants `range`, or else the whole resource. */
+  | {
+      readonly kind: 'blocking'
+      readonly lock: number
+      readonly mode: LockMode
+      readonly range?: LockRange
+    }
   /**
    * The call is queued, at position `place`. Sent only to a session that can fail over, whose client needs it
    * for a reclaim.

@@ -168,7 +168,12 @@ export type MasterMessage =
       readonly held?: Held
     }
   | { readonly kind: 'not-master'; readonly lock: number; readonly ask: number }
-  | { readonly kind: 'blocking'; readonly lock: number; readonly mode: LockMode }
+  | {
+      readonly kind: 'blocking'
+      readonly lock: number
+      readonly mode: LockMode
+      readonly range?: LockRange
+    }
   /** Another lock has adopted this one, so this node must release it. */
   | { readonly kind: 'adopted'; readonly lock: number }
 
@@ -294,7 +299,7 @@ const isMessage = isOpenUnion<LockMessage>({
     { demoted: isFlag, held: isHeld },
   ],
   'not-master': [answer, {}],
-  blocking: [{ lock: number, mode: isMode }, {}],
+  blocking: [{ lock: number, mode: isMode }, { range: isRange }],
   adopted: [{ lock: number }, {}],
   taken: [{ key: isKey, takenOver: number }, {}],
   heard: [answer, {}],

@@ -44,7 +44,7 @@ export function compare(wanted: Wanted, heard: Heard | undefined): readonly Comp
     .map(([word, heard]) => ({
       word,
       heard,
-      isMet: wanted.isAll !== true || isLeftOut(word, heard),
+      isMet: wanted.isAll !== true || isLeftOut(word, heard, outcome.heard),
     }))
   return [outcome, ...asked, ...others]
 }
@@ -63,7 +63,9 @@ export function isAllMet(compared: readonly Compared[]): boolean {
  * Whether an exact expectation may omit this field, because its value varies between runs or is the usual
  * one.
  */
-function isLeftOut(word: string, heard: string): boolean {
+function isLeftOut(word: string, heard: string, outcome: string | undefined): boolean {
+  // Which of several wanted ranges is named can vary.
+  if (outcome === 'blocking' && word === 'range') return true
   const isUsual = (word === 'valid' && heard === 'yes') || (word === 'also' && heard === '')
   return isUsual || ['token', 'sequence', 'reason', 'detail'].includes(word)
 }

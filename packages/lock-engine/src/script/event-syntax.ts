@@ -155,7 +155,10 @@ export const eventTable: Readonly<Record<EventKind, EventWords>> = {
   blocking: {
     of: 'lock',
     outcomes: ['blocking'],
-    fields: { mode: { ...modeWord, about: 'the mode that another lock waits for' } },
+    fields: {
+      mode: { ...modeWord, about: 'the mode that another lock waits for' },
+      range: named('range', rangeKind, 'the part that it waits for, unless that is everything'),
+    },
     isCallback: true,
   },
   lost: { of: 'lock', outcomes: ['lost'], fields: {} },

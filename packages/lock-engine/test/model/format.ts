@@ -12,7 +12,7 @@ export function eventInWords(session: number, event: EngineEvent): string {
     case 'completion':
       return `${who} call ${event.call} lock ${event.lock}: ${completionInWords(event)}`
     case 'blocking':
-      return `${who} lock ${event.lock}: blocks ${event.mode}`
+      return `${who} lock ${event.lock}: blocks ${event.mode} ${event.range?.start}-${event.range?.end}`
     case 'purged':
       return `${who} call ${event.call}: purged ${event.count}`
     default:

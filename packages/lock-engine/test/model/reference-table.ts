@@ -2,6 +2,7 @@
  * The lock rules in their most naive form: one list of all locks, scanned again for every question.
  * Written from `docs/calls.md`. Time stays below `deadlockMs`: there is no deadlock search in it.
  */
+import { covers } from '../../src/model/range.ts'
 import type { LockCall } from '../../src/internal.ts'
 import type { EngineEvent, LockMode, ValueBlock } from '../../src/model/messages.ts'
 import { modes, valueCell } from '../harness/specification.ts'
@@ -24,6 +25,8 @@ export interface Heard {
 const emptyValue: ValueBlock = { bytes: new Uint8Array(0), valid: true, sequence: 0 }
 
 export class ReferenceTable {
+  /** The calls that were queued at the last look, oldest first. */
+  readonly #seen = new Set<rules.Asked>()
   /** Oldest first. */
   locks: Lock[] = []
   events: Heard[] = []
@@ -252,12 +255,15 @@ export class ReferenceTable {
   }
 
   #deny(lock: Lock, { tellHolders, mode }: rules.Asked): void {
-    const isNews = ({ notify, told, tried }: Lock): boolean =>
-      notify && rank(mode) > Math.max(told, tried)
+    const { range } = lock.pending as rules.Pending
+    const isNews = ({ notify, told, named, tried, triedRange }: Lock): boolean =>
+      notify &&
+      (rank(mode) > told || !covers(named?.range, range)) &&
+      (rank(mode) > tried || !covers(triedRange, range))
     for (const holder of tellHolders ? this.locks.filter(isNews) : []) {
       if (!blocks(holder, lock, mode)) continue
-      holder.tried = rank(mode)
-      this.#tell(holder, mode)
+      Object.assign(holder, { tried: rank(mode), triedRange: range })
+      this.#tell(holder, mode, range)
     }
     this.#end(lock, 'denied')
   }
@@ -268,13 +274,33 @@ export class ReferenceTable {
     for (const lock of this.locks) {
       const blocked = this.locks.filter((one) => one.pending && blocks(lock, one, wanted(one)))
       const top = Math.max(0, ...blocked.map((one) => rank(wanted(one))))
-      const isNews = lock.notify && lock.pending === undefined && top > lock.told
-      if (isNews) this.#tell(lock, modes[top] as LockMode)
-      lock.told = isNews ? top : Math.min(lock.told, top)
+      const listens = lock.notify && lock.pending === undefined
+      if (top === 0) lock.named = undefined
+      else if (listens) this.#tellOfWaiter(lock, blocked, top)
+      lock.told = listens ? top : Math.min(lock.told, top)
     }
+    for (const { pending } of this.locks) if (pending) this.#seen.add(pending.asked)
     for (const resource of this.values.keys()) {
       if (!this.locks.some((lock) => lock.resource === resource)) this.values.delete(resource)
     }
+  }
+
+  #tellOfWaiter(lock: Lock, blocked: readonly Lock[], top: number): void {
+    const calls = blocked.map(({ pending }) => pending as rules.Pending)
+    const { named, told } = lock
+    const known = named?.range ?? rules.allOfIt
+    const isWhole = ({ range }: rules.Pending): boolean => rules.isSame(range, rules.allOfIt)
+    const newcomer = calls.find(({ asked, range }) => !this.#seen.has(asked) && !covers(known, range))
+    const stays = calls.some(({ asked }) => asked === named?.asked)
+    if (top <= told && !newcomer && stays) return
+    const seen = [...this.#seen]
+    const age = ({ asked }: rules.Pending): number => seen.indexOf(asked) >>> 0
+    const highest = calls
+      .filter(({ asked }) => rank(asked.mode) === top)
+      .sort((a, b) => Number(a.range.start - b.range.start) || age(a) - age(b))
+    const call = ((top <= told && newcomer) || (highest.find(isWhole) ?? highest[0])) as rules.Pending
+    lock.named = isWhole(call) && (top > told || !newcomer) ? undefined : call
+    if (top > told || !rules.isSame(known, call.range)) this.#tell(lock, call.asked.mode, call.range)
   }
 
   /** Conversions before requests, each from the head of its queue; again from the start after each. */
@@ -392,8 +418,9 @@ export class ReferenceTable {
     lock.seen = { ...value, bytes, valid: valid && value.valid && sequence === value.sequence }
   }
 
-  #tell({ session, number: lock }: Lock, mode: LockMode): void {
-    this.#hear(session, { kind: 'blocking', lock, mode })
+  #tell({ session, number: lock }: Lock, mode: LockMode, range = rules.allOfIt): void {
+    const part = rules.isSame(range, rules.allOfIt) ? {} : { range }
+    this.#hear(session, { kind: 'blocking', lock, mode, ...part })
   }
 
   #say(session: number, { call, lock }: LockCall, said: Said): void {

@@ -38,8 +38,11 @@ export interface Lock {
   seen: ValueBlock
   /** The rank of the highest mode in a notice that still counts. */
   told: number
-  /** The highest mode in a notice for a denied call. */
+  /** The range in the last notice for a queued call, and that call. */
+  named?: { readonly range: LockRange; readonly asked: Asked } | undefined
+  /** The mode and the range in the last notice for a denied call. */
   tried: number
+  triedRange?: LockRange
 }
 
 /** No name can have it: names are bytes. */

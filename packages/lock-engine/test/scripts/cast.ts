@@ -1,7 +1,9 @@
 /** The sessions and locks of a script by their names, and their events in the words of the script. */
+import { isSame } from '../../src/model/range.ts'
+import type { Claim } from '../../src/model/conversion.ts'
 import type { NodeId } from '@holdfast/primitives'
 import { invariant } from '@holdfast/primitives/internal'
-import type { EngineEvent, LockMode } from '../../src/model/messages.ts'
+import type { EngineEvent } from '../../src/model/messages.ts'
 import {
   anyNames,
   engineCommands,
@@ -37,7 +39,7 @@ export class Cast {
   /** All locks in the order of their requests. */
   readonly #locks = new Map<Held, string>()
   /** The highest mode in a notice since the last grant. */
-  readonly #notified = new Map<Held, LockMode>()
+  readonly #notified = new Map<Held, readonly Claim[]>()
   #heard: Heard[] = []
 
   constructor(options: WorldOptions) {
@@ -133,10 +135,12 @@ export class Cast {
   #isRepeated(lock: Held, event: EngineEvent): boolean {
     if (event.kind === 'completion' && event.outcome === 'granted') this.#notified.delete(lock)
     if (event.kind !== 'blocking') return false
-    const before = this.#notified.get(lock)
-    if (before !== undefined && modes.indexOf(before) >= modes.indexOf(event.mode)) return true
-    this.#notified.set(lock, event.mode)
-    return false
+    const before = this.#notified.get(lock) ?? []
+    this.#notified.set(lock, [...before, event])
+    return before.some(
+      ({ mode, range }) =>
+        modes.indexOf(mode) >= modes.indexOf(event.mode) && isSame(range, event.range),
+    )
   }
 }
 

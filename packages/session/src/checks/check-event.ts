@@ -274,7 +274,7 @@ const check = isUnion<SessionEvent>({
       cycle: (() => false) as Check<never>,
     },
   ],
-  blocking: [{ lock: isUint(), mode: isMode }, {}],
+  blocking: [{ lock: isUint(), mode: isMode }, { range: isRange }],
   queued: [{ call: isUint(), lock: isUint() }, { place: isUint() }],
   lost: [{ lock: isUint() }, {}],
   purged: [{ call: isUint(), count: isUint() }, {}],

@@ -1,12 +1,13 @@
 /** The inputs and outputs of the session state machine. */
 import type { Millis } from '@holdfast/primitives'
 import type { LockEnd, SessionEnd } from '../model/end-reasons.ts'
-import type { LockMode, SessionCall, SessionEvent } from '../model/messages.ts'
+import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import type {
   Answer,
   AskedOfLock,
   AskedOfNode,
   CompletionEvent,
+  Event,
   LockListener,
   Opened,
   RecoveryEvent,
@@ -53,7 +54,7 @@ export type SessionOutput =
       readonly asked: AskedOfNode
       readonly answer: Answer | undefined
     }
-  | ({ readonly kind: 'blocking'; readonly mode: LockMode } & LockWithListener)
+  | (Event<'blocking'> & LockWithListener)
   /** The program has unlocked the lock, or a lock above it. */
   | ({ readonly kind: 'unlocked' } & LockWithListener)
   | ({ readonly kind: 'lost'; readonly end: LockEnd } & LockWithListener)

@@ -2,7 +2,7 @@
 
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { LockEnd, SessionEnd } from '../model/end-reasons.ts'
-import type { LockCall, LockMode, PlainCall, SessionEvent } from '../model/messages.ts'
+import type { LockCall, LockMode, LockRange, PlainCall, SessionEvent } from '../model/messages.ts'
 
 export type Event<Kind extends SessionEvent['kind']> = Extract<
   SessionEvent,
@@ -27,8 +27,8 @@ export interface LockListener {
   readonly parentNumber?: number | undefined
   /** True while work may run under the lock. After a revocation it is then freed only at the input `unused`. */
   readonly isInUse?: boolean
-  /** The lock blocks a request in this mode. */
-  heardBlocking(wanted: LockMode): void
+  /** The lock blocks a request in this mode, for that range or else the whole resource. */
+  heardBlocking(wanted: LockMode, range?: LockRange): void
   /** The program has unlocked the lock, or a lock above it. */
   heardUnlocked(): void
   /** The lock is lost, and must no longer be relied on. */

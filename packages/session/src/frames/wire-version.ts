@@ -86,6 +86,7 @@ function inVersion7(event: SessionEvent): SessionEvent {
     const { isRecovering: _, ...pong } = event
     return pong
   }
+  if (event.kind === 'blocking') return { kind: 'blocking', lock: event.lock, mode: event.mode }
   if (event.kind !== 'report' || event.status === undefined) return event
   const { impaired: _, ...status } = event.status
   return { ...event, status: { ...status, members: status.members.map(countsInVersion7) } }

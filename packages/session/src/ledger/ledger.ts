@@ -231,9 +231,9 @@ export class Ledger {
     this.mirror?.onLock(open.asked.call.lock, open.lock)
   }
 
-  #onBlocking({ lock, mode }: Event<'blocking'>): void {
-    const { state, listener } = this.locks.get(lock) ?? {}
-    if (state === 'held') this.#context.put({ kind: 'blocking', lock, mode, listener })
+  #onBlocking(event: Event<'blocking'>): void {
+    const { state, listener } = this.locks.get(event.lock) ?? {}
+    if (state === 'held') this.#context.put({ ...event, listener })
   }
 
   #onAnswer(answer: Answer): void {

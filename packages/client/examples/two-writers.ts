@@ -17,11 +17,12 @@ export function fileWriter(
   async function lockFrom(start: bigint): Promise<void> {
     lock?.release()
     const own = await files.acquire(name, { range: { start, end: LAST } })
-    own.onBlocking((_mode, wanted) =>
-      wanted !== undefined && wanted.start > lastWritten
-        ? own.convert('EX', { range: { start, end: wanted.start - 1n } })
-        : own.unlock(),
-    )
+    own.onBlocking(async (_mode, wanted) => {
+      if (wanted === undefined || wanted.start <= lastWritten) await own.unlock()
+      // A notice may be about a part that this program is already giving up.
+      else if (wanted.start <= (own.range?.end ?? LAST))
+        await own.convert('EX', { range: { start, end: wanted.start - 1n } })
+    })
     lock = own
   }
 

@@ -104,6 +104,16 @@ test.each([7, 8])('a client of version %i gets only the pong that it knows', (ve
   expect(pong.isRecovering).toBe(version === 7 ? undefined : true)
 })
 
+test.each([7, 8])('a client of version %i gets only the notice that it knows', (version) => {
+  const { send, tell } = connection({ node: new wire.PeerVersion() })
+  const [known, range] = [
+    { kind: 'blocking', lock: 2, mode: 'EX' },
+    { start: 5n, end: 9n },
+  ]
+  send(ticket, { ...ping, version })
+  expect(tell({ ...known, range })).toEqual([version === 7 ? known : { ...known, range }])
+})
+
 test.each([7, 8])('a node of version %i gets only the filter that it knows', (version) => {
   const client = new wire.PeerVersion()
   client.heardEvent({ ...pong, version })

@@ -287,7 +287,7 @@ export class GrantedLock implements Lock {
     return backUp(this.handle, options)
   }
 
-  onBlocking(callback: (wanted: LockMode) => unknown): () => void {
+  onBlocking(callback: (wanted: LockMode, range?: LockRange) => unknown): () => void {
     assertCallback('the callback', callback)
     return this.handle.onBlocking(callback)
   }

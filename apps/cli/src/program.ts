@@ -74,7 +74,7 @@ function buildProgram({ command, onExitCode }: ProgramOptions): {
   // `runProgram` reports errors to programs as objects.
   program.configureOutput({
     outputError: (text, write) => {
-      if (!wantsJson(program)) write(`${inLines(withoutValue(text))}\n`)
+      if (!wantsJson(program)) write(`${inLines(withoutValue(withMeant(text)))}\n`)
     },
   })
   addRun(program, onExitCode)
@@ -93,6 +93,19 @@ function buildProgram({ command, onExitCode }: ProgramOptions): {
   addCompletion(program)
   groupCommands(program)
   return { program, node }
+}
+
+/** What other tools call our commands. The parser would suggest one that is merely spelt alike. */
+const MEANT: ReadonlyMap<string, string> = new Map([
+  ...['unlock', 'force-unlock', 'free', 'break'].map((word) => [word, 'release'] as const),
+  ...['lock', 'acquire', 'exec'].map((word) => [word, 'run'] as const),
+  ...['list', 'ls'].map((word) => [word, 'locks'] as const),
+  ['kill', 'end-session'],
+])
+
+function withMeant(error: string): string {
+  const [unknown, word = ''] = /^error: unknown command '(.*)'/.exec(error) ?? []
+  return MEANT.has(word) ? `${unknown}\n(Did you mean ${MEANT.get(word)}?)` : error
 }
 
 /** The value of a mistyped flag may be a secret, and so may a URL without its flag. */
@@ -274,7 +287,12 @@ function reportError(error: unknown, json: boolean): number {
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return EXIT.ok
     // Without `--json`, the parser has written its error already.
-    if (json) printExitError(withoutValue(error.message).replace(/^error: /, ''), EXIT.usage, json)
+    if (json)
+      printExitError(
+        withoutValue(withMeant(error.message)).replace(/^error: /, ''),
+        EXIT.usage,
+        json,
+      )
     return EXIT.usage
   }
   const { message, exitCode } = asExitError(error)

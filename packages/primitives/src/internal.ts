@@ -43,7 +43,15 @@ export { checkNodeVersion } from './node-version.ts'
 export { NumberMap } from './number-map.ts'
 export { olderPeer } from './older-peer.ts'
 export { PlainError } from './plain-error.ts'
-export { type OptionNames, optionNames, optionNamesOf, plainOptions } from './plain-options.ts'
+export {
+  assertNoOptions,
+  knownOptions,
+  type OptionNames,
+  optionNames,
+  optionNamesOf,
+  plainOptions,
+  unknownOption,
+} from './plain-options.ts'
 export { Queue, type Queued } from './queue.ts'
 export type { Random } from './random.ts'
 export { isError, isUint8Array, messageOf } from './realms.ts'

@@ -3,6 +3,8 @@
  * methods of a class, and a spread also loses inherited fields. So each public call takes its options through here.
  */
 import { type Check, expectationOf } from './checks.ts'
+import { visible } from './escape-text.ts'
+import { nearestName } from './nearest-name.ts'
 
 /** Each option of a call. One that is an object of options itself, or a list of them, has their names. */
 export type OptionNames = ReadonlyMap<string, OptionNames | undefined>
@@ -37,6 +39,36 @@ export function plainOptions<Options>(given: Options, names: OptionNames): Optio
   if (typeof given !== 'object' || given === null) return given
   if (Array.isArray(given)) return given.map((one) => plainOptions(one, names)) as Options
   return copyOf(given as Fields, names) as Options
+}
+
+/** The error text for the first option that `call` does not have. One that is `undefined` counts as not given. */
+export function unknownOption(
+  options: object,
+  names: OptionNames,
+  call: string,
+): string | undefined {
+  for (const name in options) {
+    if (names.has(name) || (options as Fields)[name] === undefined) continue
+    const nearest = nearestName(name, [...names.keys()])
+    const advice = nearest === undefined ? 'leave it out' : `did you mean ${nearest}?`
+    return `${visible(name)}: unknown in ${call}; ${advice}`
+  }
+  return undefined
+}
+
+/** As `plainOptions`, but throws `TypeError` for an option that `call` does not have. */
+export function knownOptions<Options>(given: Options, names: OptionNames, call: string): Options {
+  if (typeof given !== 'object' || given === null)
+    throw new TypeError(`the options of ${call} must be an object`)
+  const options = plainOptions(given, names)
+  const fault = unknownOption(options, names, call)
+  if (fault !== undefined) throw new TypeError(fault)
+  return options
+}
+
+/** For a call without options, to which JavaScript may still pass some. Throws `TypeError` for any. */
+export function assertNoOptions(given: unknown, call: string): void {
+  if (typeof given === 'object' && given !== null) knownOptions(given, new Map(), call)
 }
 
 type Fields = Record<string, unknown>

@@ -1,6 +1,6 @@
 /** Keeps the record of a cluster in two keys of etcd. */
 import type { Store, StoredRecord } from '@holdfast/store'
-import { portable } from '@holdfast/store/internal'
+import { checkStoreOptions, portable } from '@holdfast/store/internal'
 import { Gateway } from './gateway.ts'
 import { hasStamp, keysOf, put, rangesOf, recordIn, type TxnAnswer } from './keys.ts'
 import { rowCalls } from './rows.ts'
@@ -13,7 +13,9 @@ const WRITE_LIMIT = { bytesPerSecond: 128 * 1_024, burstBytes: 64 * 1_024 * 1_02
  * A store at `etcd://user:password@host:port,host:port/prefix`; all but one host may be left out. With TLS the URL
  * begins with `etcds://`, and may name files: `?ca=FILE&cert=FILE&key=FILE`. Throws `StoreSetupError`.
  */
-export function etcd(url: string): Store {
+export function etcd(url: string): Store
+export function etcd(url: string, options?: unknown): Store {
+  checkStoreOptions('etcd()', options, [])
   const settings = readUrl(url)
   const gateway = new Gateway(settings)
   // A gateway runs one call at a time, and no keepalive may wait for rows.

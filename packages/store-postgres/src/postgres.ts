@@ -1,5 +1,5 @@
 import type { Store, StoreTimeline } from '@holdfast/store'
-import { portable } from '@holdfast/store/internal'
+import { checkStoreOptions, portable } from '@holdfast/store/internal'
 import { Connections } from './driver/connections.ts'
 import { portableSettings } from './driver/portable.ts'
 import { RowConnections } from './driver/row-connections.ts'
@@ -21,6 +21,7 @@ export interface PostgresOptions {
  * connection, so an application that exhausts its pool loses no lock. Throws `StoreSetupError`.
  */
 export function postgres(database: PostgresPool | string, options: PostgresOptions = {}): Store {
+  checkStoreOptions('postgres()', options, ['table'])
   const settings = readSettings(database)
   const connections = new Connections(settings)
   const rowConnections = new RowConnections(settings, connections)

@@ -1,7 +1,7 @@
 /** Keeps the record of a cluster in a SQLite file. All its nodes must run on one machine, with the file on a local disk. */
 import type { DatabaseSync } from 'node:sqlite'
 import { type Store, StoreSetupError } from '@holdfast/store'
-import { portable } from '@holdfast/store/internal'
+import { checkStoreOptions, portable } from '@holdfast/store/internal'
 import { delay } from '@holdfast/transport/timers'
 import { claim } from './own-file.ts'
 import { fileAt } from './path.ts'
@@ -27,7 +27,9 @@ const SETUP_ERRORS = {
  * database is refused. Throws `StoreSetupError` for anything but a plain path, such as `:memory:` or
  * `holdfast.db?mode=rwc`.
  */
-export function sqlite(path: string): Store {
+export function sqlite(path: string): Store
+export function sqlite(path: string, options?: unknown): Store {
+  checkStoreOptions('sqlite()', options, [])
   const file = fileAt(path)
   const store: Store = {
     description: `sqlite:${file}`,

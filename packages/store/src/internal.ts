@@ -64,3 +64,15 @@ export function orRefuse<Result>(problem: string, attempt: () => Result): Result
     })
   }
 }
+
+/** Throws `StoreSetupError` for an unknown option, which would silently lead to another record and another cluster. */
+export function checkStoreOptions(call: string, given: unknown, known: readonly string[]): void {
+  // `urls.map(etcd)` passes an index.
+  if (given === undefined || typeof given === 'number') return
+  if (typeof given !== 'object' || given === null)
+    throw new StoreSetupError(`the options of ${call} must be an object`)
+  const unknown = Object.keys(given).find((name) => !known.includes(name))
+  const advice = known.length > 0 ? `use ${known.join(', ')}` : 'it takes one argument'
+  if (unknown !== undefined)
+    throw new StoreSetupError(`${unknown} is no option of ${call}: ${advice}`)
+}

@@ -1,6 +1,6 @@
 /** The commands for operators, which look at a cluster or change something in it. */
 import type { Cluster } from '@holdfast/client'
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { readAccess } from '../access/access.ts'
 import { type GlobalOptions, terminalFor, withAccess } from '../access/global-options.ts'
 import { EXIT, exitCodeHelp } from '../io/exit-code.ts'
@@ -122,7 +122,7 @@ function addViews(program: Command, on: On): void {
   withAccess(program.command('watch'))
     .description('show members, sessions and the longest waits, again and again')
     .option('--interval <time>', 'the pause between two updates, at least 100ms: 2 or 2s, 3m', '2s')
-    .option('--once', 'show it once')
+    .addOption(new Option('--once', 'show it once').conflicts('interval'))
     .option(...wideFlag)
     .action(async (flags: GlobalOptions & WatchFlags) => {
       const { watch } = await import('./inspect/watch.ts')

@@ -11,5 +11,8 @@ export function parseDuration(flag: string, text: string): number {
 
 /** The option of `connect` for the flag `--session-timeout`. */
 export function readSessionTimeout(text: string | undefined): { sessionTimeoutMs?: number } {
-  return text === undefined ? {} : { sessionTimeoutMs: parseDuration('--session-timeout', text) }
+  if (text === undefined) return {}
+  const sessionTimeoutMs = parseDuration('--session-timeout', text)
+  if (sessionTimeoutMs <= 10_000) return { sessionTimeoutMs }
+  throw usageError(`--session-timeout ${text} is above 10s, the most that a cluster can have`)
 }

@@ -197,7 +197,7 @@ export const settings: readonly Setting[] = [
   {
     key: 'sessionTimeoutMs',
     about: 'for a new cluster: how long a silent program keeps its locks, ms (default 10000)',
-    ...number(whole(0, 10_000)),
+    ...millis(whole(0, 10_000)),
   },
   {
     key: 'clientToken',

@@ -1,10 +1,9 @@
 /** A node that starts at its first use. After a failed start, the next use tries again. */
 import type { Cluster } from '@holdfast/client'
 import { createLazyCluster } from '@holdfast/client/internal'
-import { plainOptions } from '@holdfast/primitives/internal'
 import { untilAbort } from '../host/until-abort.ts'
 import { NodeError } from '../options/errors.ts'
-import { OF_CONNECT } from '../options/option-names.ts'
+import { connectOptions } from '../options/option-names.ts'
 import type { NodeOptions } from '../options/options.ts'
 import type { LocalConnectOptions, LocalNode, Node } from '../run/create-node.ts'
 
@@ -44,7 +43,7 @@ export function deferredNode(
     },
     stopped: over.promise,
     async connect(given: LocalConnectOptions = {}): Promise<Cluster> {
-      const options = plainOptions(given, OF_CONNECT)
+      const options = connectOptions(given)
       const open = async () => await (await started()).openPort(options)
       const openPort = (signal?: AbortSignal) => untilAbort(open(), signal)
       return createLazyCluster({ ...options, openPort, ...(limits && { limits }) })

@@ -7,9 +7,9 @@ import type { Store } from '@holdfast/store'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import { createLog } from '../daemon/log.ts'
 import { untilAbort } from '../host/until-abort.ts'
-import { NodeError } from '../options/errors.ts'
+import { assertNoBlockLimit, NodeError } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
-import { OF_EMBED } from '../options/option-names.ts'
+import { connectOptions, OF_EMBED } from '../options/option-names.ts'
 import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
 import type { LocalConnectOptions, LocalNode, Node } from '../run/create-node.ts'
 import { deferredNode } from './deferred-node.ts'
@@ -97,6 +97,8 @@ async function start(
   checkOwnOptions(closeOn, leaveMs, thread, detectDeadlocks)
   if (drainMs !== undefined && !(Number.isFinite(drainMs) && drainMs >= 0))
     throw new NodeError('drainMs: the value must be a number of ms', { code: 'bad-options' })
+  const { mayBlockMs } = connectOptions(connect ?? {})
+  if (!thread) assertNoBlockLimit(mayBlockMs)
   const node = await nodeFor(ofNode, thread)
   const cluster = await node
     .connect({ detectDeadlocks, trackWork: closeOn.length > 0 || Boolean(drainMs), ...connect })

@@ -1,4 +1,5 @@
 import { checkNodeVersion } from '@holdfast/primitives/internal'
+import { connectOptions } from '../options/option-names.ts'
 import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
 import type { LocalNode } from '../run/create-node.ts'
 
@@ -14,6 +15,9 @@ export async function startNode(
   if (typeof threaded !== 'string') return threaded
   const node = await startOnThisLoop(options)
   options.onEvent?.({ kind: 'no-thread', part: 'node', reason: threaded })
+  // The program was right to count on a thread, and the event tells that there is none.
+  const connect = node.connect.bind(node)
+  node.connect = (given = {}) => connect({ ...connectOptions(given), mayBlockMs: 0 })
   return node
 }
 

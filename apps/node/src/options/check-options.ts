@@ -33,6 +33,9 @@ function conflicts(options: NodeOptions): readonly string[] {
   return [
     ...peerErrors(options),
     ...storeOptionErrors(options),
+    ...((options.sessionTimeoutMs ?? 0) > (options.limits?.sessionLeaseMs ?? Infinity)
+      ? ['sessionTimeoutMs must not exceed sessionLeaseMs, which ends a silent session']
+      : []),
     ...(options.socketPath !== undefined && options.transport !== undefined
       ? ['socketPath: a transport of your own listens by itself; leave one out']
       : []),

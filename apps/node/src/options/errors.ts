@@ -28,3 +28,10 @@ export class NodeError extends PlainError {
 }
 
 export { messageOf } from '@holdfast/primitives/internal'
+
+/** For a node on the program's event loop, where nothing keeps the locks of a blocked program. */
+export function assertNoBlockLimit(mayBlockMs: unknown = 0): void {
+  if (mayBlockMs === 0) return
+  const sentence = 'mayBlockMs: needs `embed` with its thread; leave it out'
+  throw new NodeError(sentence, { code: 'bad-options' })
+}

@@ -1,5 +1,10 @@
 /** The names in `option-schema.ts`, for code that must not load the schema. A test compares the two. */
-import { type OptionNames, optionNames, optionNamesOf } from '@holdfast/primitives/internal'
+import {
+  knownOptions,
+  type OptionNames,
+  optionNames,
+  optionNamesOf,
+} from '@holdfast/primitives/internal'
 import { isClientLimits } from '@holdfast/session/internal'
 
 const ENDPOINT = optionNames('host port')
@@ -23,9 +28,24 @@ export const OF_NODE: OptionNames = optionNames(
   },
 )
 
-export const OF_CONNECT: OptionNames = optionNames(
+const OF_CONNECT: OptionNames = optionNames(
   'name reconnect onCallbackError detectDeadlocks trackWork backUpFirst mayBlockMs',
 )
+
+const OF_LEAVE = optionNames('permanent withinMs')
+
+/** Throws `TypeError` for an option that a session in this process does not have. */
+export function connectOptions<Options>(given: Options): Options {
+  return knownOptions(given, OF_CONNECT, 'the connect of an embedded node')
+}
+
+/** Throws `TypeError` for an unknown option. */
+export function leaveOptions(given: unknown): { permanent: boolean; withinMs: number } {
+  // As a listener, `leave` gets the name of a signal.
+  const options = typeof given === 'object' ? knownOptions(given, OF_LEAVE, 'leave') : {}
+  const { permanent = false, withinMs = 0 } = Object(options)
+  return { permanent, withinMs }
+}
 
 export const OF_EMBED: OptionNames = new Map([
   ...OF_NODE,

@@ -19,8 +19,8 @@ import { untilAbort } from '../host/until-abort.ts'
 import { type HttpServer, startHttpServer } from '../http/http-server.ts'
 import { Tally } from '../http/tally.ts'
 import { checkOptions, checkTls } from '../options/check-options.ts'
-import { messageOf, NodeError } from '../options/errors.ts'
-import { OF_CONNECT, OF_TLS } from '../options/option-names.ts'
+import { assertNoBlockLimit, messageOf, NodeError } from '../options/errors.ts'
+import { connectOptions, leaveOptions, OF_TLS } from '../options/option-names.ts'
 import type { NodeOptions, NodeTls, StoreNodeOptions } from '../options/options.ts'
 import type { Access } from '../rights/access.ts'
 import { hostLimits } from './host-limits.ts'
@@ -76,7 +76,7 @@ export interface LocalConnectOptions
     'name' | 'reconnect' | 'onCallbackError' | 'detectDeadlocks' | 'trackWork'
   > {
   /**
-   * Limits how long this program may block its event loop, in ms, as in `connect()`. Has an effect only where `embed`
+   * Limits how long this program may block its event loop, in ms, as in `connect()`. Refused unless `embed`
    * runs the node in a worker thread. Default: no limit.
    */
   readonly mayBlockMs?: number
@@ -232,10 +232,12 @@ class RunningNode implements DaemonNode {
     return incarnation
   }
 
-  async connect(options: LocalConnectOptions = {}): Promise<Cluster> {
+  async connect(given: LocalConnectOptions = {}): Promise<Cluster> {
+    const { mayBlockMs, ...options } = connectOptions(given)
+    assertNoBlockLimit(mayBlockMs)
     const { clientLimits } = this.#options
     const cluster = await createCluster({
-      ...plainOptions(options, OF_CONNECT),
+      ...options,
       openPort: (signal) => untilAbort(this.openPort(), signal),
       ...(clientLimits === undefined ? {} : { limits: clientLimits }),
     })
@@ -265,7 +267,8 @@ class RunningNode implements DaemonNode {
     await this.#options.access?.reload()
   }
 
-  async leave({ permanent = false, withinMs = 0 } = {}): Promise<void> {
+  async leave(options?: object): Promise<void> {
+    const { permanent, withinMs } = leaveOptions(options)
     const running = this.#work.filter(({ isOver }) => !isOver)
     if (running.length > 0) await Promise.all(running.map((work) => work.stop()))
     const incarnation = this.#incarnation

@@ -12,7 +12,7 @@ import { atExit } from '../host/process-exit.ts'
 import { untilAbort } from '../host/until-abort.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
-import { OF_CONNECT, OF_TLS } from '../options/option-names.ts'
+import { connectOptions, leaveOptions, OF_TLS } from '../options/option-names.ts'
 import type { NodeOptions, NodeTls, StoreNodeOptions } from '../options/options.ts'
 import type { LocalConnectOptions, LocalNode } from '../run/create-node.ts'
 import type { StartEnd } from '../run/incarnation.ts'
@@ -124,7 +124,7 @@ class ThreadedNode implements LocalNode {
   }
 
   async connect(given: LocalConnectOptions = {}): Promise<Cluster> {
-    const { mayBlockMs: _, ...options } = plainOptions(given, OF_CONNECT)
+    const { mayBlockMs: _, ...options } = connectOptions(given)
     const { clientLimits: limits } = this.#options
     const openPort = (signal?: AbortSignal) => untilAbort(this.openPort(given), signal)
     return await createCluster({ ...options, openPort, ...(limits && { limits }) })
@@ -142,8 +142,9 @@ class ThreadedNode implements LocalNode {
     return this.#thread.call('status')
   }
 
-  leave({ permanent = false, withinMs = 0 } = {}): Promise<void> {
-    return this.#thread.call('leave', permanent, withinMs)
+  async leave(options?: object): Promise<void> {
+    const { permanent, withinMs } = leaveOptions(options)
+    await this.#thread.call('leave', permanent, withinMs)
   }
 
   async renewTls(given: NodeTls): Promise<void> {

@@ -278,7 +278,7 @@ describe('a wrong call is refused, with the same words over a connection and in 
       { timeoutMs: Number.POSITIVE_INFINITY },
       'timeoutMs: Infinity must',
     ],
-    ['a misspelt option', { moed: 'PR' }, 'moed: unknown in request; did you mean mode?'],
+    ['a misspelt option', { moed: 'PR' }, 'moed: unknown in acquire; did you mean mode?'],
     ['an owner with half a character', { owner: 'a\ud800' }, 'owner: "a?" must be a name'],
     ['an owner with a byte order mark', { owner: '\ufeffx' }, 'owner: "?x" must be a name'],
   ])('of a lock: %s', async (_, options, words) => {

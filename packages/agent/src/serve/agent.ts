@@ -1,10 +1,10 @@
 import type { Readable, Writable } from 'node:stream'
 import {
   isShape,
+  knownOptions,
   option,
   optionFaults,
   optionNames,
-  plainOptions,
 } from '@holdfast/primitives/internal'
 import { waitByTimer } from '@holdfast/transport/internal'
 import type { EndCause } from '../lines/types.ts'
@@ -53,7 +53,9 @@ const isCloseOptions = isShape<AgentCloseOptions>(
 
 /** Creates an agent. It connects to a node when a program says hello. */
 export function createAgent(options: AgentOptions): Agent {
-  const plain = plainOptions(options, OF_AGENT)
+  const plain = knownOptions(options, OF_AGENT, 'createAgent')
+  if ((plain.sessionTimeoutMs ?? 0) > 10_000)
+    throw new TypeError('sessionTimeoutMs must be at most 10,000, the most that a cluster can have')
   const counts = new SpaceCounts()
   const programs = new Map<ServedProgram, Promise<void>>()
   const holders = new Set<ServedProgram>()

@@ -150,7 +150,8 @@ def _dial(path: str) -> _socket.socket:
         channel.close()
         advice = "start `holdfast agent --socket` there, or unset HOLDFAST_AGENT"
         failure = LockError(f"no agent answers at {path!r} ({error}): {advice}")
-        if isinstance(error, (FileNotFoundError, ConnectionError, BlockingIOError)):
+        is_final = isinstance(error, (PermissionError, NotADirectoryError))
+        if not is_final and "too long" not in str(error):
             failure.reason = "no-agent"
         raise failure from error
     return channel

@@ -3,19 +3,20 @@ import type { NodeName } from '@holdfast/primitives'
 import {
   checkNodeVersion,
   isShape,
+  knownOptions,
   option,
   optionNames,
   plainOptions,
 } from '@holdfast/primitives/internal'
 import type { LockReport, NodeStatus, SessionEnd, SessionReport } from '@holdfast/session/internal'
 import { inContext } from '../base/callbacks.ts'
-import { checkedOptions } from '../base/check-options.ts'
+import { assertSignal, checkedOptions } from '../base/check-options.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import { deferStopSignals } from '../base/stop-signals.ts'
 import { timeoutClock } from '../base/waiting.ts'
 import type { DialBranch } from '../connection/direct.ts'
 import type { LockspaceDefaults } from '../lock/defaults.ts'
-import { lockOptions, OF_PURGE } from '../lock/option-names.ts'
+import { OF_PURGE } from '../lock/option-names.ts'
 import { checkedDefaults } from '../lockspace/check-defaults.ts'
 import { type Lockspace, NamedLockspace, type PurgeOptions } from '../lockspace/lockspace.ts'
 import {
@@ -41,6 +42,8 @@ export interface CloseOptions {
 
 const isCloseOptions = isShape<CloseOptions>({}, { drainMs: option.millis })
 
+const OF_STATUS = optionNames('counts')
+const OF_SESSIONS = optionNames('onPartial')
 const OF_CLUSTER = optionNames(`openPort others name portsMax reconnect backUpFirst detectDeadlocks
   trackWork onCallbackError limits clock keepalive`)
 
@@ -127,8 +130,11 @@ export interface Cluster extends AsyncDisposable {
 /**
  * Opens the first session. Resolves with the cluster. Rejects with the error of `openPort` or of the session.
  */
-export function createCluster(options: ClusterOptions, signal?: AbortSignal): Promise<Cluster> {
-  return openCluster(options, signal, undefined)
+export async function createCluster(
+  options: ClusterOptions,
+  signal?: AbortSignal,
+): Promise<Cluster> {
+  return await openCluster(knownOptions(options, OF_CLUSTER, 'createCluster'), signal, undefined)
 }
 
 /** Like `createCluster`, but only the first call opens a port. */
@@ -211,10 +217,12 @@ class ConnectedCluster implements Cluster {
   }
 
   async ready(signal?: AbortSignal): Promise<void> {
+    assertSignal(signal)
     await this.#manager.next(signal)
   }
 
-  async status({ counts = false } = {}): Promise<NodeStatus> {
+  async status(options: { readonly counts?: boolean } = {}): Promise<NodeStatus> {
+    const { counts } = knownOptions(options, OF_STATUS, 'status')
     const scope = counts ? ({ scope: 'cluster' } as const) : undefined
     return await repeatInAnySession(this.#manager.any, (session) => session.status(scope))
   }
@@ -227,10 +235,11 @@ class ConnectedCluster implements Cluster {
   }
 
   async *sessions(
-    options?: Pick<LockQuery, 'onPartial'>,
+    options: Pick<LockQuery, 'onPartial'> = {},
   ): AsyncGenerator<SessionReport, void, undefined> {
+    knownOptions(options, OF_SESSIONS, 'sessions')
     const query = { kind: 'query', what: 'sessions' } as const
-    for await (const page of pagesOf(this.#manager.any, query, options?.onPartial?.bind(options)))
+    for await (const page of pagesOf(this.#manager.any, query, options.onPartial?.bind(options)))
       yield* page
   }
 
@@ -239,9 +248,10 @@ class ConnectedCluster implements Cluster {
     await session.ask({ kind: 'revoke', target, ...(why === undefined ? {} : { why }) })
   }
 
-  async purge(options: PurgeOptions = {}): Promise<number> {
+  async purge(given: PurgeOptions = {}): Promise<number> {
+    const options = knownOptions(given, OF_PURGE, 'purge')
     const session = await this.#manager.next(undefined)
-    const { count } = await session.ask({ ...lockOptions(options, OF_PURGE), kind: 'purge' })
+    const { count } = await session.ask({ ...options, kind: 'purge' })
     return count
   }
 

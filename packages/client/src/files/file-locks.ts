@@ -1,7 +1,7 @@
 /** The entry point for cluster-wide byte-range file locks with `fcntl` semantics. */
 import { isShape, option, worded } from '@holdfast/primitives/internal'
 import { checkedOptions } from '../base/check-options.ts'
-import type { Name } from '../base/name.ts'
+import { type Name, nameOf } from '../base/name.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import { pinInode } from './inode-pins.ts'
 import type { OpenFile } from './open-file.ts'
@@ -38,8 +38,10 @@ const isOpenOptions = isShape<OpenFileOptions>({}, { label: isLabel })
 /** Gives access to byte-range locks with the rules of `fcntl`. Throws `TypeError` for a wrong option. */
 export function fileLocks(cluster: Cluster, options: FileLocksOptions = {}): FileLocks {
   const { lockspace: space = 'files' } = checkedOptions(isLocksOptions, options, 'fileLocks')
+  nameOf(space)
   return {
     async open(name, given = {}) {
+      nameOf(name)
       const { label } = checkedOptions(isOpenOptions, given, '`open`')
       return await withPin(new OwnedFile({ cluster, space, name, label }), name)
     },

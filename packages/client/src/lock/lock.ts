@@ -3,6 +3,7 @@
 /** The `Lock` that `acquire` returns. Its `LockRecord` has its state, and this file turns failed calls into errors. */
 import { inspect } from 'node:util'
 import { givesUp } from '@holdfast/lock-engine/internal'
+import { unknownOption } from '@holdfast/primitives/internal'
 import type {
   LockCall,
   LockMode,
@@ -17,6 +18,7 @@ import {
   duringWrite,
   LockDeniedError,
   LockLostError,
+  LockRefusedError,
   LockTimeoutError,
   LockUnlockedError,
   textOfResource,
@@ -31,7 +33,7 @@ import { type LockspaceDefaults, withDefaults } from './defaults.ts'
 import type { ConvertOptions, UnlockOptions } from './granted-lock-options.ts'
 import type { Completion, LockHandle } from './lock-handle.ts'
 import type { LockRecord } from './lock-record.ts'
-import { lockOptions, OF_CONVERT, OF_UNLOCK } from './option-names.ts'
+import { lockOptions, OF_CONVERT, OF_LOCK_CONVERT, OF_UNLOCK } from './option-names.ts'
 import { readValue, type ValueReading, type ValueType } from './values.ts'
 
 declare global {
@@ -157,6 +159,8 @@ export class GrantedLock implements Lock {
   convert(mode: LockMode, given: ConvertOptions = {}): Promise<void> {
     return rejecting(() => {
       const options = this.#withTimeout(mode, lockOptions(given, OF_CONVERT))
+      const fault = unknownOption(options, OF_LOCK_CONVERT, 'convert')
+      if (fault !== undefined) throw new LockRefusedError({ resource: this.resource, mode }, fault)
       const { signal, value } = options
       this.handle.assertUsable()
       assertSignal(signal)

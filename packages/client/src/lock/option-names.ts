@@ -6,8 +6,14 @@ const TERMS = `range noQueue tellHolders atHead anyOrder alternatePR alternateCW
 const REQUEST = `${TERMS} mode notify expedite parent owner alone keep masterHere label maxHoldMs`
 
 export const OF_ACQUIRE: OptionNames = optionNames(REQUEST)
+const ADOPTION = 'mode useValue notify parent owner persistent signal timeoutMs maxHoldMs'
+export const OF_ORPHAN: OptionNames = optionNames(ADOPTION)
 export const OF_ENQUEUE: OptionNames = optionNames(`${REQUEST} name onCompletion onBlocking`)
 export const OF_CONVERT: OptionNames = optionNames(`${TERMS} queueFair demote value invalidate`)
+/** A `Lock` decides by itself whether a conversion uses the value. */
+export const OF_LOCK_CONVERT: OptionNames = new Map(
+  [...OF_CONVERT].filter(([name]) => name !== 'useValue'),
+)
 export const OF_UNLOCK: OptionNames = optionNames('value invalidate subtree force orphan')
 export const OF_CANCEL: OptionNames = optionNames('subtree')
 export const OF_PURGE: OptionNames = optionNames('node')

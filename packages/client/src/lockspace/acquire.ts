@@ -9,6 +9,7 @@ import {
   reservationPrefix,
 } from '@holdfast/lock-engine/internal'
 import type { Instant } from '@holdfast/primitives'
+import { unknownOption } from '@holdfast/primitives/internal'
 import { textOfName } from '@holdfast/session'
 import type { CompletionEvent, ResourceName } from '@holdfast/session/internal'
 import { setImmediate, setTimeout } from '@holdfast/transport/timers'
@@ -16,6 +17,7 @@ import { assertObject, assertSignal } from '../base/check-options.ts'
 import {
   busyReason,
   LockDeniedError,
+  LockRefusedError,
   type LockSubject,
   LockTimeoutError,
   SessionClosedError,
@@ -32,7 +34,7 @@ import { GrantedLock, type Lock } from '../lock/lock.ts'
 import type { LockHandle } from '../lock/lock-handle.ts'
 import { LockRecord } from '../lock/lock-record.ts'
 import type { FirstCall } from '../lock/lock-record-parts.ts'
-import { lockOptions, OF_ACQUIRE } from '../lock/option-names.ts'
+import { lockOptions, OF_ACQUIRE, OF_ORPHAN } from '../lock/option-names.ts'
 import type { AcquireOptions, EnqueueOptions } from '../lock/request-options.ts'
 import { INNER_TRY, isTraced, traceAcquire } from '../lock/traces.ts'
 import { DESPITE_DRAIN } from '../manager/drain.ts'
@@ -466,15 +468,33 @@ function begin(
       assertHoldLimit(options.maxHoldMs, options.persistent ?? (adoption && !adoption.redemption))
     if (adoption) {
       const { redemption } = adoption
+      if (!redemption) assertKnown(context, name, options, true)
       const terms = redemption ? options : { ...options, persistent: options.persistent ?? true }
       return new Acquisition(context, 'adopt', name, terms).start(redemption)
     }
     const lock = (options.keep === true ? useKept : grantByShortcut)(context, name, options)
     if (lock !== undefined) return Promise.resolve(new GrantedLock(lock, context.defaults))
+    assertKnown(context, name, options, false)
     return new Acquisition(context, 'request', name, options).start()
   } catch (error) {
     return Promise.reject(error)
   }
+}
+
+/** The synchronous grants have shorter lists of their own. */
+function assertKnown(
+  { space, runsCallback }: LockspaceContext,
+  name: Name,
+  options: AcquireOptions,
+  isOrphan: boolean,
+): void {
+  const plain = WITHOUT_HOLDER in options ? 'tryAcquire' : 'acquire'
+  const fault = isOrphan
+    ? unknownOption(options, OF_ORPHAN, 'acquireOrphan')
+    : unknownOption(options, OF_ACQUIRE, runsCallback ? 'request' : plain)
+  if (fault === undefined) return
+  const resource = { space, name: nameOf(name) }
+  throw new LockRefusedError({ resource, mode: options.mode ?? 'EX' }, fault)
 }
 
 function useKept(

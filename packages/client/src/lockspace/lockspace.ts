@@ -1,3 +1,4 @@
+import { knownOptions, optionNames } from '@holdfast/primitives/internal'
 import { textOfName } from '@holdfast/session'
 import { unlessGenerator } from '../base/callbacks.ts'
 import { assertCallback, assertObject, rejecting } from '../base/check-options.ts'
@@ -179,13 +180,15 @@ export class NamedLockspace implements Lockspace {
     return rejecting(() => {
       // The copy below would turn a wrong argument, such as `"PR"`, into an object.
       assertObject(options, 'a lock', 'mode: "PR"')
+      if (Object(options).noQueue === false)
+        throw new TypeError('noQueue: false needs `acquire`, because `tryAcquire` never queues')
       const once = Object.assign({}, lockOptions(options, OF_ACQUIRE), ONCE)
       return this.acquire(name, once).catch(unlessDenied)
     })
   }
 
   async whoHas(name: Name, wanted?: AcquireOptions): Promise<string | undefined> {
-    const { mode = 'EX', range } = wanted ?? {}
+    const { mode = 'EX', range } = knownOptions(wanted ?? {}, OF_WHO_HAS, 'whoHas')
     const owner = wanted && this.#context.owner
     const { manager, space } = this.#context
     const resource = { space, name: nameOf(name) }
@@ -227,7 +230,11 @@ export class NamedLockspace implements Lockspace {
     const context = this.#context
     context.assertOpen?.()
     assertObject(options, '`enqueue`', 'name: "order/42", mode: "EX"')
-    if ('maxHoldMs' in options) throw new TypeError('maxHoldMs needs `acquire` or `request`')
+    for (const name of NEEDS_ACQUIRE)
+      if (Object(options)[name] !== undefined)
+        throw new TypeError(`${name} needs \`acquire\` or \`request\`, not \`${CALLS[kind]}\``)
+    if (options.notify === false && options.onBlocking !== undefined)
+      throw new TypeError(`onBlocking does not go with notify: false in \`${CALLS[kind]}\``)
     assertCallback('onBlocking', options.onBlocking)
     assertCallback('onCompletion', options.onCompletion)
     const notify = options.onBlocking !== undefined
@@ -240,7 +247,8 @@ export class NamedLockspace implements Lockspace {
     return lock
   }
 
-  async purge(options: PurgeOptions = {}): Promise<number> {
+  async purge(given: PurgeOptions = {}): Promise<number> {
+    const options = knownOptions(given, OF_PURGE, 'purge')
     const { manager, space, assertOpen } = this.#context
     assertOpen?.()
     const session = await manager.next(undefined)
@@ -248,7 +256,7 @@ export class NamedLockspace implements Lockspace {
     assertOpen?.()
     // An earlier unlock on a branch may make an orphan.
     await manager.afterCalls({ space })
-    const { count } = await session.ask({ ...lockOptions(options, OF_PURGE), kind: 'purge', space })
+    const { count } = await session.ask({ ...options, kind: 'purge', space })
     return count
   }
 
@@ -257,6 +265,9 @@ export class NamedLockspace implements Lockspace {
   }
 }
 
+const NEEDS_ACQUIRE = ['maxHoldMs', 'signal', 'keep'] as const
+const CALLS = { request: 'enqueue', adopt: 'adopt' } as const
+const OF_WHO_HAS = optionNames('mode range')
 const NO_OPTIONS = {}
 const ONCE = { noQueue: true, [WITHOUT_HOLDER]: true }
 

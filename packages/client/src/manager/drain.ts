@@ -22,6 +22,8 @@ export const DESPITE_DRAIN: unique symbol = Symbol.for('holdfast.despiteDrain')
 
 const POLL_MS = 20
 const WARN_AFTER_MS = 5_000
+/** How long a callback may take to end if its locks were lost before the drain: with `drainMs`, and without. */
+const LOST_WORK_MS = { limited: 250, unlimited: 10_000 }
 const NAMED_MAX = 5
 const STILL_WAITING = `close() waits for running work.
 Its locks stay until it has ended. Let the work stop at its lock's signal.
@@ -58,6 +60,8 @@ export class Drain {
   readonly #ofTasks = new Set<LockRecord>()
   /** The tasks that await `close`, and their locks. */
   readonly #ofCallers = new WeakSet<object>()
+  /** The tasks whose locks were lost when the drain began. */
+  #lostTasks: ReadonlySet<Task> = new Set()
   #warnAt: Instant = Infinity
   /** The calls that were waiting at the last look. */
   #waiting = { calls: new Set<object>(), at: -Infinity }
@@ -80,8 +84,12 @@ export class Drain {
     for (let waitedMs = 0; waitedMs < rules.limitMs && !this.isOver; ) {
       this.#watchWork(rules)
       await delay(POLL_MS)
-      if (!this.#hasWork(rules, skipsCallers)) return this.#host.tasks.size === 0
       waitedMs = timeoutClock.now() - since
+      const waitsForLost = waitedMs < LOST_WORK_MS[rules.signalsWork ? 'unlimited' : 'limited']
+      const tasks = this.#host.tasks
+        .all()
+        .filter((one) => waitsForLost || !this.#lostTasks.has(one) || isKeptFor(one))
+      if (!this.#hasWork(tasks, rules, skipsCallers)) return tasks.length === 0
       // Otherwise a lock that is never released would let new work begin right before the limit.
       if (waitedMs > rules.limitMs / 2) this.#acquired = []
     }
@@ -89,8 +97,7 @@ export class Drain {
   }
 
   /** Call this after an `await`, so that the stack leads to the callers of `close`. */
-  #hasWork(rules: DrainRules, skipsCallers: boolean): boolean {
-    const tasks = this.#host.tasks.all()
+  #hasWork(tasks: readonly Task[], rules: DrainRules, skipsCallers: boolean): boolean {
     for (const task of skipsCallers ? awaitingAmong(tasks) : [])
       for (const own of [task, ...handlesOf(task)]) this.#ofCallers.add(own)
     const isWork = (one: object): boolean => !(skipsCallers && this.#ofCallers.has(one))
@@ -137,6 +144,7 @@ export class Drain {
   #begin({ awaitsAcquired }: DrainRules): void {
     this.hasBegun = true
     this.#warnAt = timeoutClock.now() + WARN_AFTER_MS
+    this.#lostTasks = new Set(this.#host.tasks.all().filter(hasLostAll))
     const ofTasks = new Set(this.#host.tasks.all().flatMap(handlesOf))
     const locks = awaitsAcquired ? [...this.#locks()] : [...ofTasks]
     this.#acquired = locks.filter((lock) => !ofTasks.has(lock))
@@ -153,6 +161,16 @@ export class Drain {
         if (lock?.mode && lock.lastMode !== 'NL' && !this.ignored.has(lock)) yield lock
       }
   }
+}
+
+function hasLostAll(task: Task): boolean {
+  const locks = handlesOf(task)
+  return locks.length > 0 && locks.every((lock) => lock.lostError() !== undefined)
+}
+
+/** For one lease a lost lock may be kept for its work, and the end of the session would free it. */
+function isKeptFor(task: Task): boolean {
+  return handlesOf(task).some((lock) => lock.isInUse || lock.home.machine.awaitsWork)
 }
 
 function handlesOf({ locks }: Task): readonly LockRecord[] {

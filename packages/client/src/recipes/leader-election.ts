@@ -9,11 +9,11 @@
  * CR, which the leader's lock allows.
  */
 import { recipeLabels } from '@holdfast/lock-engine/internal'
-import { isShape, option } from '@holdfast/primitives/internal'
+import { assertNoOptions, isShape, option } from '@holdfast/primitives/internal'
 import { waitByTimer } from '@holdfast/transport/internal'
 import { checkedOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
 import { LockLostError, SessionClosedError } from '../base/errors.ts'
-import type { Name } from '../base/name.ts'
+import { type Name, nameOf } from '../base/name.ts'
 import {
   abortWith,
   isWaitOptions,
@@ -113,6 +113,9 @@ export function leaderElection(
     body: (term: Term) => Result | PromiseLike<Result>,
   ): Promise<Result | undefined>
 } & Election {
+  nameOf(name)
+  // biome-ignore lint/complexity/noArguments: the signature has no options
+  assertNoOptions(arguments[2], 'leaderElection')
   return new LockElection(lockspace, name)
 }
 

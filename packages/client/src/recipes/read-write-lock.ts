@@ -11,9 +11,9 @@
  */
 
 import { recipeLabels } from '@holdfast/lock-engine/internal'
-import { isShape } from '@holdfast/primitives/internal'
+import { assertNoOptions, isShape } from '@holdfast/primitives/internal'
 import { checkedOptions } from '../base/check-options.ts'
-import type { Name } from '../base/name.ts'
+import { type Name, nameOf } from '../base/name.ts'
 import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
 import { watchCall } from '../session/running-tasks.ts'
 import { bodyAndOptions, type HoldOptions, holdChecks, type OptionsFirst } from './arguments.ts'
@@ -32,6 +32,9 @@ export function readWriteLock(
   lockspace: Lockspace,
   name: Name,
 ): OptionsFirst<'read' | 'write', HoldOptions> & ReadWriteLock {
+  nameOf(name)
+  // biome-ignore lint/complexity/noArguments: the signature has no options
+  assertNoOptions(arguments[2], 'readWriteLock')
   const method =
     (what: keyof typeof TERMS) =>
     <Result>(first: HoldOptions | LockBody<Result>, second?: typeof first): Promise<Result> =>

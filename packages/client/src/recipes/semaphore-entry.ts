@@ -4,17 +4,19 @@
  * Unit i of the queue permits a request for slot i, which is then free as a rule. It is busy if its holder has no
  * permit: a program with another size, or a ticket. The caller then keeps that unit and asks for
  * another one, ahead of the queue. It never takes a slot whose unit another caller has, which would pass the
- * mismatch on for ever.
+ * mismatch on for ever. `semaphore-line.ts` keeps several such callers in order.
  */
 
 import { endOf, isSameRange, permitTurn, startOf } from '@holdfast/lock-engine/internal'
 import { abortWith, eitherSignal, TIME_IS_UP, type WaitOptions } from '../base/waiting.ts'
 import type { Lock } from '../lock/lock.ts'
 import { derivedName } from './derived-name.ts'
+import { isBlocking, Line, standIn } from './semaphore-line.ts'
 import { releaseAll, type Slots } from './semaphore-slots.ts'
 
 /** Cancels a request. No caller sees it, and the default reason would cost a stack trace. */
 const NOT_NEEDED = new Error('the semaphore no longer needs this lock')
+const NOT_FIRST = new Error('an earlier caller waits for the semaphore')
 /** No batch grows before so many slots were busy. */
 const EXACT_TRIES = 16
 const BATCH_GROWTH = 4
@@ -46,16 +48,39 @@ export class Entry {
 
   /** All slots or none. With `mayWait`, `undefined` means that a lock was lost meanwhile. */
   async run(permit: Lock, mayWait: boolean): Promise<Admission | undefined> {
+    const line = new Line(this.#slots, permit.token as bigint, this.#timeLeft)
     try {
       if (isSameRange(permit.range, permitTurn))
         await this.#tryPermits(this.#weight).finally(() => permit.release())
       else this.#add(permit)
       await this.#takeFree(mayWait)
-      if (this.#missing > 0 && mayWait) await this.#waitForRest()
-      return this.#missing > 0 ? undefined : this.#admit()
+      if (this.#missing === 0) return this.#admit()
+      if (mayWait) await this.#waitInLine(line)
+      if (this.#missing > 0) return undefined
+      const isWanted = line.hasFollowers || [...this.#permits.keys()].some(isBlocking)
+      return this.#admit(isWanted)
     } finally {
-      this.#guard?.release()
-      this.#giveBack()
+      this.#withdraw()
+      line.leave()
+    }
+  }
+
+  /** Ends with all slots, or at the loss of a lock. */
+  async #waitInLine(line: Line): Promise<void> {
+    for (let lead = await line.join(); ; lead = undefined) {
+      const hasLed = lead !== undefined
+      lead ??= await line.waitForLead(() => this.#withdraw())
+      const stop = new AbortController()
+      lead.onBlocking(() => stop.abort(NOT_FIRST))
+      try {
+        if (!hasLed) await this.#takeFree(true)
+        if (this.#missing > 0) await this.#waitForRest(stop)
+      } catch (error) {
+        if (error !== NOT_FIRST) throw error
+      } finally {
+        lead.release()
+      }
+      if (this.#missing === 0 || stop.signal.reason !== NOT_FIRST) return
     }
   }
 
@@ -115,12 +140,11 @@ export class Entry {
   }
 
   /** Waits for the busy slots and for further permits, whichever come first. */
-  async #waitForRest(): Promise<void> {
-    const stop = new AbortController()
-    if (this.#weight > 1) abortWith(stop, (await this.#takeGuard()).signal)
-    for (const lock of this.#held.values()) abortWith(stop, lock.signal)
+  async #waitForRest(stop: AbortController): Promise<void> {
     const signal = eitherSignal(this.#timeLeft().signal, stop.signal)
     const limits = (): WaitOptions => ({ ...this.#timeLeft(), signal })
+    if (this.#weight > 1) abortWith(stop, (await this.#takeGuard(limits)).signal)
+    for (const lock of this.#held.values()) abortWith(stop, lock.signal)
     const onError = (error: unknown): void => {
       if (stop.signal.aborted) return
       stop.abort(NOT_NEEDED)
@@ -152,23 +176,32 @@ export class Entry {
    * Invariant: only the holder of `exports/several` holds slots or permits while it waits for more slots. So two such
    * callers never deadlock, whatever their sizes.
    */
-  async #takeGuard(): Promise<Lock> {
+  async #takeGuard(limits: () => WaitOptions): Promise<Lock> {
     const name = derivedName(this.#slots.name, 'several')
-    this.#guard = await this.#slots.try(name, this.#timeLeft())
+    this.#guard = await this.#slots.try(name, limits())
     if (this.#guard === undefined) this.#giveBack()
-    this.#guard ??= await this.#slots.wait(name, this.#timeLeft())
+    this.#guard ??= await this.#slots.wait(name, limits())
     return this.#guard
   }
 
   /** A permit stays only with all its slots. Otherwise it would keep a free slot idle. */
-  #admit(): Admission {
+  #admit(standsIn = false): Admission {
     const permits: Lock[] = []
-    for (const [permit, named] of this.#permits)
+    for (const [permit, named] of this.#permits) {
       if (named.every((slot) => this.#held.has(slot))) permits.push(permit)
-    for (const permit of permits) this.#permits.delete(permit)
+      else if (standsIn && named.length === 1) standIn(this.#slots, permit, named[0] as number)
+      else continue
+      this.#permits.delete(permit)
+    }
     const locks = [...this.#held.values()]
     this.#held.clear()
     return { locks, permits }
+  }
+
+  #withdraw(): void {
+    this.#guard?.release()
+    this.#guard = undefined
+    this.#giveBack()
   }
 
   #giveBack(): void {

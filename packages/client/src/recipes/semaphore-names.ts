@@ -21,17 +21,21 @@ export interface SemaphorePart {
 
 /** `undefined` for a lock that is no part of a semaphore. A slot that is a ticket has no label, and looks like any `order/1`. */
 export function semaphorePartOf(lock: LockReport): SemaphorePart | undefined {
-  const { resource, label, granted, range } = lock
+  const { resource, label, granted } = lock
   if (resource.path !== undefined) return undefined
-  const [, name, slot, queue, size] = NAME.exec(resource.name) ?? []
+  const [, name, slot, queue, size, line] = NAME.exec(resource.name) ?? []
   const slots = Number((label ?? permitLabel) === permitLabel ? size : LABEL.exec(label ?? '')?.[1])
   if (name === undefined || !(slots <= permitsMax)) return undefined
   const inUse = slot && granted ? 1 : 0
   // A caller may have any number of requests for slots, so it is counted in the queue. A single slot is its own queue.
-  if (queue === undefined) return { name, slots, inUse, waiting: slots === 1 ? 1 - inUse : 0 }
-  const hasUnits = range !== undefined && range.end <= slots
-  return { name, slots, inUse, waiting: hasUnits ? 0 : 1 }
+  const isQueue = line !== undefined || (queue === undefined && slots === 1)
+  const waits = isQueue ? granted === undefined : queue !== undefined && !hasUnits(lock, slots)
+  return { name, slots, inUse, waiting: Number(waits) }
 }
 
-const NAME = /^(.*)\/(?:([1-9]\d*)|(queue)-of-([1-9]\d*)|several)$/s
+function hasUnits({ range }: LockReport, slots: number): boolean {
+  return range !== undefined && range.end <= slots
+}
+
+const NAME = /^(.*)\/(?:([1-9]\d*)|(queue)-of-([1-9]\d*)|several|(line)-of-\d+)$/s
 const LABEL = /^semaphore of ([1-9]\d*)$/

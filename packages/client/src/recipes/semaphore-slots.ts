@@ -1,7 +1,7 @@
 /** The single requests that a semaphore's callers make. */
 
-import { permitLabel, permitRange } from '@holdfast/lock-engine/internal'
-import type { Name } from '../base/name.ts'
+import { permitLabel, permitRange, permitTurn } from '@holdfast/lock-engine/internal'
+import { type Name, nameOf } from '../base/name.ts'
 import type { WaitOptions } from '../base/waiting.ts'
 import type { LockspaceDefaults } from '../lock/defaults.ts'
 import type { Lock } from '../lock/lock.ts'
@@ -13,8 +13,10 @@ import { labelOf } from './semaphore-names.ts'
 
 /** A caller waits for any one of the holders, which deadlock detection cannot express. */
 const HIDDEN = { noDeadlockWait: true }
+const IN_LINE = { ...HIDDEN, anyOrder: true }
 /** How many queries `countInUse` has in flight. */
 const QUERIES_MAX = 64
+const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 export class Slots {
   readonly lockspace: Lockspace
@@ -23,12 +25,17 @@ export class Slots {
   readonly size: number
   #names: readonly string[] | undefined
 
-  constructor(lockspace: Lockspace, name: string, size: number) {
+  /** Throws `TypeError` for a name that is wrong, or too long for the last slot. */
+  constructor(lockspace: Lockspace, name: Name, size: number) {
     const [plain, defaults] = NamedLockspace.splitDefaults(lockspace)
     this.lockspace = plain
     this.defaults = defaults
-    this.name = name
+    nameOf(name)
+    this.name = typeof name === 'string' ? name : UTF8.decode(name)
     this.size = size
+    const mostBytes = 255 - `/${size}`.length
+    if (Buffer.byteLength(this.name) > mostBytes)
+      throw new TypeError(`the name of a semaphore of ${size} slots has at most ${mostBytes} bytes`)
   }
 
   get names(): readonly string[] {
@@ -53,6 +60,25 @@ export class Slots {
   tryPermit(count: number, mode: 'CR' | 'EX', limits: WaitOptions): Promise<Lock | undefined> {
     const options = this.#forPermit(count, { ...limits, mode, anyOrder: true })
     return this.lockspace.tryAcquire(this.#queue, options)
+  }
+
+  /** While this lock is held, only a request with `atHead` gets a permit. */
+  pauseQueue(limits: WaitOptions): Promise<Lock> {
+    const terms = { mode: 'CR', range: permitTurn, anyOrder: true, label: permitLabel } as const
+    return this.lockspace.acquire(this.#queue, { ...this.#forSlot(limits), ...HIDDEN, ...terms })
+  }
+
+  /** See `semaphore-line.ts`. */
+  waitInLine(options: AcquireOptions): Promise<Lock> {
+    return this.lockspace.acquire(this.#line, { ...this.#forSlot(options), ...IN_LINE })
+  }
+
+  tryInLine(options: AcquireOptions): Promise<Lock | undefined> {
+    return this.lockspace.tryAcquire(this.#line, { ...this.#forSlot(options), ...IN_LINE })
+  }
+
+  get #line(): Name {
+    return derivedName(this.name, `line-of-${this.size}`)
   }
 
   #forPermit(count: number, options: AcquireOptions): AcquireOptions {

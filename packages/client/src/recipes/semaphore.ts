@@ -69,7 +69,7 @@ const isSlotOptions = isShape<SlotOptions>(
   { ...holdChecks, weight: option.whole(1, permitsMax) },
 )
 
-/** Throws `TypeError` for a wrong number of slots, and for any other option. */
+/** Throws `TypeError` for a wrong name or number of slots, and for any other option. */
 export function semaphore(
   lockspace: Lockspace,
   name: string,
@@ -113,7 +113,7 @@ function acquire(slots: Slots, given: SlotOptions = {}): Promise<Lock> {
   } as const
   return waitUnlessSelfBlocked(wanted, options, (limit) => {
     const limits = { signal, timeoutMs, noDeadlockWait, ...limit } as WaitOptions
-    return runThrottled(lockspace, slots.name || '-', limits, (left) => {
+    return runThrottled(lockspace, slots.name, limits, (left) => {
       const caller = { slots, weight, maxHoldMs, timeLeft: deadline({ ...limits, ...left }) }
       return rejecting(() => take(caller)).catch((error: unknown) => fail(slots, limits, error))
     })
@@ -147,7 +147,7 @@ async function takeNow(caller: Caller): Promise<Lock> {
   if (lock !== undefined) return lock
   const resource = resourceOf({
     space: caller.slots.lockspace.name,
-    name: caller.slots.name || '-',
+    name: caller.slots.name,
   })
   throw new LockTimeoutError({ resource, mode: 'EX' }, 'too few slots are free', 'busy')
 }

@@ -1,4 +1,4 @@
-import { optionNames, plainOptions } from '@holdfast/primitives/internal'
+import { knownOptions, optionNames } from '@holdfast/primitives/internal'
 import { setImmediate } from '@holdfast/transport/timers'
 import { textOfResource } from '../base/errors.ts'
 import { type Name, resourceOf } from '../base/name.ts'
@@ -7,6 +7,7 @@ import { type CloseOptions, type Cluster, createCluster } from '../cluster/clust
 import type { Lock } from '../lock/lock.ts'
 import { lockOptions, OF_ACQUIRE } from '../lock/option-names.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
+import { NamedLockspace } from '../lockspace/lockspace.ts'
 import type { ClusterOptions } from '../session/cluster-options.ts'
 import { TestNode } from './test-node.ts'
 import { waitAsProgram } from './timeouts.ts'
@@ -51,7 +52,7 @@ export async function testCluster(options: TestProgramOptions = {}): Promise<Tes
   const connect = async (given: TestProgramOptions = {}): Promise<Cluster> => {
     const clock = { now: () => 0, jumps: () => 0 }
     const program = await createCluster({
-      ...plainOptions(given, OF_PROGRAM),
+      ...knownOptions(given, OF_PROGRAM, 'testCluster'),
       clock,
       openPort: async () => node.openPort(),
     })
@@ -59,7 +60,8 @@ export async function testCluster(options: TestProgramOptions = {}): Promise<Tes
     if (given !== RIVAL) closers.push(program.close.bind(program))
     return program
   }
-  const [cluster, rival] = await Promise.all([connect(options), connect(RIVAL)])
+  const cluster = await connect(options)
+  const rival = await connect(RIVAL)
   const clocks = [useTimeoutClock({ now: () => globalThis.performance.now(), wait: waitAsProgram })]
   return Object.assign(cluster, {
     connect,
@@ -73,7 +75,7 @@ export async function testCluster(options: TestProgramOptions = {}): Promise<Tes
         .lockspace(space)
         .acquire(name, { ...lockOptions(wanted, OF_ACQUIRE), noQueue: true })
     },
-    makeLost: (space: Name, name: Name) => takeAway(node, rival, { space, name }),
+    makeLost: (space: Name, name: Name) => takeAway(node, programs, rival, { space, name }),
     async close(how?: CloseOptions): Promise<void> {
       await Promise.all(closers.map((close) => close(how)))
       // The locks of `makeBusy` are no work to wait for.
@@ -85,6 +87,7 @@ export async function testCluster(options: TestProgramOptions = {}): Promise<Tes
 
 async function takeAway(
   node: TestNode,
+  programs: readonly Cluster[],
   asker: Cluster,
   resource: { readonly space: Name; readonly name: Name },
 ): Promise<void> {
@@ -102,4 +105,9 @@ async function takeAway(
   await new Promise((resolve) => setImmediate(resolve))
   // As after the expiry of a lease, the next holder does not wait for the work.
   for (const [session, locks] of held) node.free(Number(session), locks)
+  for (const program of programs) {
+    const own = NamedLockspace.contextOf(program.lockspace(resource.space))?.manager.present
+    for (const lock of held.get(`${own?.opened.session.split('/').at(-1)}`) ?? [])
+      own?.onUnused(lock)
+  }
 }

@@ -90,14 +90,15 @@ test('says no with one request, and counts the slots of all holders', async () =
 })
 
 test('finds the one slot that others leave', async () => {
-  const { of, space, untilLocks } = await programs(2)
+  const { of, space } = await programs(2)
   const held = await Promise.all(times(40, (at) => space(0).acquire(`x/${at + 1}`)))
   expect(await of(1, 40).tryAcquire()).toBeUndefined()
   const calls = times(6, (at) => of(at, 40).request(({ name }) => name))
   await turns(300)
   await held[33].unlock()
   expect(await Promise.all(calls)).toEqual(times(6, () => 'x/34'))
-  await untilLocks(39)
+  // The callers leave permits behind for a while, but no slot.
+  expect(await of(0, 40).inUse()).toBe(39)
 })
 
 test.each([

@@ -26,6 +26,11 @@ function skipsQueue({ wanted }: MasterCopy): boolean {
   return has(flags, flag.anyOrder) && has(flags, flag.noQueue) && mode !== 'CR'
 }
 
+/** True if the lock that starts there, outside of the units, does not pause this request. */
+function passes(copy: MasterCopy, start: number): boolean {
+  return skipsQueue(copy) || (start === 0 && has(copy.wanted?.flags ?? 0, flag.atHead))
+}
+
 /** The range to grant. `undefined` while the request does not fit. */
 export function choosePermit(copy: MasterCopy): LockRange | undefined {
   const { size = 0, count = 0 } = readPermitRange(copy.wanted?.range) ?? {}
@@ -47,15 +52,12 @@ export function choosePermit(copy: MasterCopy): LockRange | undefined {
 function unitsFor(copy: MasterCopy, size: number): readonly number[] | undefined {
   const { parts } = copy.resource
   // The second term bounds the scan, whatever other locks a program puts on this name.
-  if (
-    (parts.size >= size && copy.owner === undefined && !skipsQueue(copy)) ||
-    parts.size > 2 * size
-  )
+  if ((parts.size >= size && copy.owner === undefined && !passes(copy, 0)) || parts.size > 2 * size)
     return undefined
   const units = new Array<number>(size + 1).fill(FREE)
   for (let held = parts.first; held !== undefined; held = held.behind) {
     const [start, end] = [Number(startOf(held.range)), Number(endOf(held.range))]
-    if ((start === 0 || start > size) && !skipsQueue(copy)) return undefined
+    if ((start === 0 || start > size) && !passes(copy, start)) return undefined
     const state = haveSameOwner(held, copy) ? OF_SAME_OWNER : TAKEN
     for (let unit = Math.min(end, size); unit >= start; unit -= 1) units[unit] = state
   }

@@ -6,6 +6,8 @@
  *
  * - `count` adjacent units.
  * - `permitTurn`: enough units are free, but scattered. The queue pauses while the holder takes them with `anyOrder`.
+ *
+ * Any other lock on that range pauses the queue, too. A request with `atHead` passes a pause.
  */
 import type { LockRange } from './messages.ts'
 

@@ -58,6 +58,7 @@ export function parseTiming([name = '', ...changes]: readonly string[]):
   for (const change of changes) {
     const [field = '', value = '', ...rest] = change.split('=')
     if (!FIELDS.includes(field) || value === '' || rest.length > 0) return undefined
+    if (Number.isNaN(Number(value))) return undefined
     changed.set(field, Number(value))
   }
   return { ...known, ...Object.fromEntries(changed) }

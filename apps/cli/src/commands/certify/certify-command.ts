@@ -1,6 +1,7 @@
 /** The flags of `holdfast certify`. */
 import type { Command } from 'commander'
 import { terminalFor } from '../../access/global-options.ts'
+import { usageError } from '../../io/exit-code.ts'
 
 interface CertifyFlags {
   readonly only?: string
@@ -31,6 +32,8 @@ export function addCertify(program: Command, onExitCode: (code: number) => void)
     .option('--json', 'for programs: JSON on both streams')
     .addHelpText('after', HELP)
     .action(async (command: readonly string[], { only, list, json = false }: CertifyFlags) => {
+      if (list && command.length > 0)
+        throw usageError('--list plays nothing: leave the command out')
       const { certify, listTrials } = await import('./certify.ts')
       const terminal = terminalFor({ json })
       onExitCode(list ? listTrials(only, terminal) : await certify(command, only, terminal))

@@ -30,6 +30,8 @@ type Config struct {
 	// Address names nodes, such as "n1:7400,n2:7400". The client starts its own
 	// agent for them, whatever HOLDFAST_AGENT says. It excludes Agent.
 	Address string
+	// Lockspaces has the default options of lockspaces, by name, such as "default".
+	Lockspaces map[string]Defaults
 }
 
 // socket is empty when the client starts its own agent.

@@ -19,7 +19,14 @@ func (l *Lock) Convert(ctx context.Context, mode Mode, options *ConvertOptions) 
 	if l.notifies {
 		defer time.AfterFunc(headStart, func() { l.passOnNotice(own) })
 	}
-	return describe("convert", l.name, l.convert(ctx, mode, orZero(options), own))
+	o := orZero(options)
+	// A conversion that only gives up must not fail because the cluster is slow.
+	if has := l.certain(); has.asksForMore(mode, o.Range) {
+		var cancel context.CancelFunc
+		ctx, cancel = l.defaults.limit(ctx)
+		defer cancel()
+	}
+	return describe("convert", l.name, l.convert(ctx, mode, o, own))
 }
 
 func (l *Lock) passOnNotice(own *receipt) {

@@ -1,6 +1,11 @@
 package holdfast
 
-import "context"
+import (
+	"context"
+	"errors"
+	"log"
+	"time"
+)
 
 // An Election chooses one leader among programs in any language.
 type Election struct {
@@ -19,8 +24,46 @@ func (c *Client) Election(name string, scope *Scope) *Election {
 	return &Election{c, orZero(scope).Space, name}
 }
 
-// Campaign waits until this program leads. The followers see about, such as an
-// address, of up to 980 bytes. The term lasts as long as the lock, which cannot
+// Lead runs work in each term of this program. After a lost term it waits for
+// work to return, and campaigns again. When work returns within its term, the
+// program resigns, and Lead returns that error. When the context ends or the
+// client is closed, Lead returns nil, unless work fails for another reason.
+func (e *Election) Lead(ctx context.Context, about string, work Work) error {
+	m := named("lead", e.space, e.name)
+	m.About, m.Scoped = about, true
+	isStopped := func() bool { return ctx.Err() != nil || isClosed(e.client.closed) }
+	// A call after the stop must fail, or a loop around it would spin.
+	for wasOpen := !isStopped(); ; {
+		lock, err := e.client.acquire(ctx, e.name, m)
+		own, hasEnded := err, false
+		if err == nil {
+			err = lock.runAndRelease(ctx, func(ctx context.Context, term *Lock) error {
+				own = work(ctx, term)
+				hasEnded = ctx.Err() != nil // also in doubt
+				return own
+			}, message{})
+		} else {
+			err = describe("campaign for", e.name, err)
+		}
+		isEnd := own == nil || errors.Is(own, ErrLost) || errors.Is(own, ErrClosed) || errors.Is(own, ErrInDoubt) ||
+			errors.Is(own, context.Canceled) || ctx.Err() != nil && errors.Is(own, ctx.Err())
+		switch {
+		case isStopped() && wasOpen && (isEnd || lock == nil):
+			return nil
+		case isStopped():
+			return err
+		case lock == nil && (errors.Is(err, ErrNoAgent) || errors.Is(err, ErrUnreachable) || errors.Is(err, ErrLost)):
+			pause(ctx, time.Second, e.client.closed)
+		case lock == nil || !hasEnded && !errors.Is(lock.state(), ErrLost):
+			return err
+		case !isEnd:
+			log.Printf("holdfast: work has failed after its term of %q: %v", e.name, own)
+		}
+	}
+}
+
+// Campaign waits until this program leads, for a single term. The followers
+// see about, such as an address, of up to 980 bytes. The term lasts as long as the lock, which cannot
 // be converted and has no value. Unlock it to resign.
 func (e *Election) Campaign(ctx context.Context, about string) (*Lock, error) {
 	m := named("lead", e.space, e.name)

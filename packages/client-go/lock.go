@@ -13,6 +13,7 @@ type Lock struct {
 	conn      *connection
 	id        int64
 	name      string
+	defaults  Defaults
 	useValue  bool
 	notifies  bool
 	isScoped  bool // a Work runs under it

@@ -18,6 +18,14 @@ var errCrowded = errors.New("crowded")
 
 // acquire makes a call that ends with a lock.
 func (c *Client) acquire(ctx context.Context, name string, m message) (lock *Lock, err error) {
+	defaults := c.defaultsOf(m)
+	if m.Kind == "lead" {
+		defaults = Defaults{}
+	} else if m.Kind == "request" && m.Label == "" {
+		m.Label = defaults.Label
+	}
+	ctx, cancel := defaults.limit(ctx)
+	defer cancel()
 	err = c.retry(ctx, func(conn *connection) (err error) {
 		for failures := 0; ; failures++ {
 			if lock, err = conn.request(ctx, name, m); err != errCrowded {
@@ -28,11 +36,19 @@ func (c *Client) acquire(ctx context.Context, name string, m message) (lock *Loc
 			}
 		}
 	})
+	if lock != nil {
+		lock.defaults = defaults
+	}
 	return lock, err
 }
 
 // query makes a call that ends with an answer.
 func (c *Client) query(ctx context.Context, m message) (answer *reply, err error) {
+	if m.Known == nil {
+		var cancel context.CancelFunc
+		ctx, cancel = c.defaultsOf(m).limit(ctx)
+		defer cancel()
+	}
 	err = c.retry(ctx, func(conn *connection) (err error) {
 		answer, err = conn.query(ctx, m)
 		return err

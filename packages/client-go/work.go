@@ -70,8 +70,10 @@ func (o RunOnceOptions) request(name string) message {
 // half of AtLeast, and at least 30 s. Then it fails with [ErrTooLate].
 func (c *Client) RunOnce(ctx context.Context, name string, o RunOnceOptions, job Work) (ran bool, err error) {
 	m := o.request(name)
-	lock, err := c.acquire(ctx, name, m)
-	deadline, isLimited := ctx.Deadline()
+	wait, cancel := c.defaultsOf(m).limit(ctx)
+	defer cancel()
+	lock, err := c.acquire(wait, name, m)
+	deadline, isLimited := wait.Deadline()
 	if _, isLate := err.(*timeout); isLate && (!isLimited || time.Now().Before(deadline)) {
 		err = ErrTooLate
 	}

@@ -44,7 +44,7 @@ describe.skipIf(lacks('python3'))('with a cluster (needs python3)', () => {
       'test/test_calls.py test/test_tasks.py test/test_unchanged.py test/test_waits.py',
       'test/test_rules.py test/test_decorator.py test/test_deadlocks.py test/test_reusable.py',
       'test/test_interrupts.py test/test_order.py',
-      '-p holdfast.pytest_plugin test/test_recipes.py',
+      '-p holdfast.pytest_plugin test/test_recipes.py test/test_services.py',
     ])('passes %s', async (files) => {
       expect(await pytest(files.split(' '))).toMatch(/\d+ passed in/)
     })

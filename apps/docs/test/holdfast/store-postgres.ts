@@ -1,2 +1,2 @@
-export type { PostgresOptions, PostgresPool } from '@holdfast/store-postgres'
-export { postgres } from '@holdfast/store-postgres'
+export type { Columns, FencedRow, PostgresOptions, PostgresPool, Queryable } from '@holdfast/store-postgres'
+export { fencedRow, postgres, StaleTokenError } from '@holdfast/store-postgres'

@@ -10,12 +10,14 @@ The program uses the agent at the socket `HOLDFAST_AGENT`, or starts `COMMAND` a
 import os
 import shutil
 
+from ._election import lead
 from ._errors import LockBusy, LockDeadlock, LockError, LockLost, LockUnavailable
 from ._held import AsyncHeld, Held
 from ._lock import lock
+from ._lockspace import Lockspace
 from ._program import configure
 from ._queries import Holder, Leader, follow, holders, holders_async, leader, leader_async
-from ._recipes import lead, run_once, run_once_async, semaphore
+from ._recipes import run_once, run_once_async, semaphore
 from ._reusable import AsyncLock
 from ._reusable import Lock as Lock
 from ._semaphores import AsyncSemaphore
@@ -44,6 +46,7 @@ __all__ = [
     "LockError",
     "LockLost",
     "LockUnavailable",
+    "Lockspace",
     "configure",
     "follow",
     "holders",

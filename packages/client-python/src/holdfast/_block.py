@@ -15,6 +15,7 @@ from ._deadlocks import Waiter
 from ._decorator import decorate
 from ._errors import failure
 from ._held import UNLOCK_WITHIN, AsyncHeld, Grant, Held, Receipt, end_of_wait
+from ._lockspace import timeout_in
 from ._native import get_ident, guarded
 from ._notices import Notify, in_loop, in_threads
 from ._place import OwnExit, Place, place_of
@@ -52,7 +53,7 @@ class Block:
     def __init__(self, name: str | bytes, space: str | bytes, timeout: float | None) -> None:
         if callable(name):
             raise TypeError('a lock needs a name: write @lock("name")')
-        self._name, self._space, self._timeout = name, space, timeout
+        self._name, self._space, self._timeout = name, space, timeout_in(space, timeout)
         self._unused = [True]
         #: See `OwnExit`.
         self._exits: dict[int, weakref.ref[Any]] = {}
@@ -148,7 +149,7 @@ class Block:
             connection = ready_connection() or (yield from retry.connect())
             held = self._requested = kind(self._name)
             held._uses_value, held._claim.resource = self._use_value, self._resource
-            held._is_recipe, held._receipt = self._is_recipe, receipt
+            held._is_recipe, held._receipt, held._space = self._is_recipe, receipt, self._space
             if owner:
                 held._claim.runner = Runner(self._name, get_ident(), running_loop())
             if notify is not None:

@@ -21,6 +21,7 @@ from collections.abc import AsyncGenerator, Callable, Generator, Iterator
 from types import FunctionType, MethodType
 from typing import Any, Protocol
 
+from ._errors import LockLost
 from ._place import loop_around
 from ._waiting import running_loop
 
@@ -51,6 +52,17 @@ class Blocks:
             advice = "finish it in the function, or use `with` there if that is intended"
             raise TypeError(f"{what}: {advice}")
         return runner_of_result(result)
+
+
+class Results(list[object]):
+    """Gives a loss the result of the work inside, and never that of an inner function."""
+
+    def __enter__(self) -> Results:
+        return self
+
+    def __exit__(self, kind: object, error: object, trace: object) -> None:
+        if isinstance(error, LockLost):
+            error._results = [result for result in self if runner_of_result(result) is None]
 
 
 Make = Callable[[], Any]
@@ -101,9 +113,10 @@ def _name_of(function: Any) -> str:
 
 def _coroutine_function(blocks: Blocks, function: Any) -> Any:
     async def locked(*args: Any, **keywords: Any) -> Any:
-        async with blocks():
-            result = function(*args, **keywords)
-            result = await result if inspect.isawaitable(result) else result
+        with Results() as results:
+            async with blocks():
+                result = function(*args, **keywords)
+                results.append(result := await result if inspect.isawaitable(result) else result)
         runner = blocks.runner_for(result)
         return result if runner is None else runner(blocks, lambda: result)
 
@@ -204,8 +217,8 @@ def _plain_function(blocks: Blocks, function: Any, certain: Runner | None) -> An
         runner = certain or (likely if likely in _ASYNC and running_loop() else None)
         if runner is not None:
             return runner(blocks, lambda: function(*args, **keywords))
-        with blocks():
-            result = function(*args, **keywords)
+        with Results() as results, blocks():
+            results.append(result := function(*args, **keywords))
         runner = blocks.runner_for(result)
         likely = runner or likely
         return result if runner is None else runner(blocks, lambda: result)

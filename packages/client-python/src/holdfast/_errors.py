@@ -37,6 +37,19 @@ class LockLost(LockError):
     """The lock is no longer valid: stop writing."""
 
     __module__ = "holdfast"
+    # Logs and pickles take `__dict__`, and a result may be large or secret.
+    __slots__ = ("_results",)
+    _results: list[object]
+
+    @property
+    def has_result(self) -> bool:
+        """True if the decorated function or the job has returned."""
+        return bool(getattr(self, "_results", None))
+
+    @property
+    def result(self) -> object:
+        """With `has_result`, what it has returned. Its last steps may have had no lock."""
+        return self._results[0] if self.has_result else None
 
 
 class CommandNotFound(LockError, FileNotFoundError):

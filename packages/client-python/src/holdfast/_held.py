@@ -10,6 +10,7 @@ from functools import partial, reduce
 from ._connection import Call, Claim, Connection
 from ._deadlocks import Waiter
 from ._errors import LockError, LockLost, failure, loss
+from ._lockspace import timeout_in
 from ._native import guarded
 from ._terms import (
     MODES,
@@ -78,6 +79,7 @@ class Grant:
     #: In `on_blocking`, the range that the other call wants.
     wanted_range = WHOLE
     _number = 0
+    _space: str | bytes = "default"
     _token: int | None = None
     #: The thread whose `with` block has unlocked.
     _left_by: threading.Thread | None = None
@@ -211,6 +213,9 @@ class Grant:
         receipt: Receipt,
         reports_holds: bool = True,
     ) -> Steps[None]:
+        # A conversion that only gives up must not fail because the cluster is slow.
+        if self._rights[0].shared_with(aim) != aim:
+            timeout = timeout_in(self._space, timeout)
         check_seconds(timeout)
         written = value_json(self.mode, value, invalidate)
         may_write = self.mode == "EX" or (self.mode == "PW" and aim.mode != "EX")

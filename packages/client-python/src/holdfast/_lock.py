@@ -8,6 +8,7 @@ from typing import Any
 
 from ._block import Block
 from ._errors import failure
+from ._lockspace import Lockspace
 from ._terms import LABEL_MAX, check_mode, check_text, range_json
 
 
@@ -34,6 +35,8 @@ class lock(Block):
         on_blocking: Callable[[Any, str], object] | None = None,
     ) -> None:
         Block.__init__(self, name, space, timeout)
+        if label is None and isinstance(space, Lockspace):
+            label = space.label
         self._mode, self._label, self._range = mode, label, range
         self._use_value, self._on_blocking = use_value, on_blocking
 

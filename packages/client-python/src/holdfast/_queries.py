@@ -7,6 +7,7 @@ from typing import NamedTuple
 from ._connection import Call
 from ._errors import failure
 from ._held import end_of_wait
+from ._lockspace import timeout_in, without_defaults
 from ._retry import Retry
 from ._terms import WHOLE, Fields, resource_json
 from ._waiting import Steps, run, run_async
@@ -66,7 +67,7 @@ class follow:
     """Gives the present leader and then each change to `for` or `async for`. None is nobody."""
 
     def __init__(self, name: str | bytes, *, space: str | bytes = "default") -> None:
-        self._name, self._space, self._known = name, space, ""
+        self._name, self._space, self._known = name, without_defaults(space), ""
 
     def __iter__(self) -> follow:
         return self
@@ -95,6 +96,7 @@ def count_slots(name: str, slots: int, space: str | bytes, timeout: float | None
 def _ask(
     kind: str, name: str | bytes, space: str | bytes, timeout: float | None, more: str = ""
 ) -> Steps[Call]:
+    timeout = timeout_in(space, timeout)
     body, retry = f'"kind":"{kind}"{resource_json(name, space)}{more}', Retry(name, timeout, "read")
     while True:
         connection = yield from retry.connect()

@@ -1,4 +1,4 @@
-"""A semaphore, leader election and run-once. The agent runs the recipes of Node.js for them."""
+"""A semaphore and run-once. The agent runs the recipes of Node.js for them."""
 
 from __future__ import annotations
 
@@ -7,16 +7,18 @@ import math
 import time
 from collections.abc import Awaitable, Callable
 from datetime import date, timedelta
+from typing import TypeVar
 
 from ._block import Block
-from ._decorator import is_future, runner_of_result
+from ._decorator import Results, is_future, runner_of_result
 from ._errors import LockBusy
 from ._held import UNLOCK_WITHIN, AsyncHeld, Held
 from ._terms import check_seconds, hex_of_name, wait_json
 from ._waiting import Steps
 
+T = TypeVar("T")
+
 SLOTS_MAX = 1000
-ABOUT_MAX = 980
 #: An election and a run have no call that only tries. They get this long for their round trips.
 LEAST_WAIT = 0.5
 #: With `take_over`, the end of a job waits so much longer for its marker.
@@ -47,37 +49,13 @@ class semaphore(Block):
         return f'"kind":"slot",{place},"slots":{self._slots:d},"weight":{self._weight:d}'
 
 
-class _Queued(Block):
+class Queued(Block):
     @staticmethod
     def _wait_json(seconds: float | None) -> str:
         return wait_json(None if seconds is None else max(seconds, LEAST_WAIT))
 
 
-class lead(_Queued):
-    """Waits until the caller leads, and resigns at the end of the block. Use it like `lock`.
-
-    Followers see `about`. The lock's `token` is the number of the term.
-    """
-
-    def __init__(
-        self,
-        name: str | bytes,
-        *,
-        about: str = "",
-        space: str | bytes = "default",
-        timeout: float | None = None,
-    ) -> None:
-        super().__init__(name, space, timeout)
-        self._about = about
-
-    def _request(self) -> str:
-        if len(self._about.encode()) > ABOUT_MAX:
-            raise ValueError(f"`about` has at most {ABOUT_MAX} bytes")
-        about = f',"about":{json.dumps(self._about)}' if self._about else ""
-        return f'"kind":"lead"{self._resource}{about}'
-
-
-class Run(_Queued):
+class Run(Queued):
     """Not public, because a `with` statement cannot skip its body."""
 
     #: How many were made. The test kit cleans up after them.
@@ -160,8 +138,8 @@ def run_once(
     terms = (every, tick, at_least, due_at, take_over, leave_mark, return_early)
     held = None
     try:
-        with Run(name, space, timeout, *terms) as held:
-            _check_finished(job(held))
+        with Results() as results, Run(name, space, timeout, *terms) as held:
+            results.append(check_finished(job(held)))
     except LockBusy as error:
         if held is not None or not error._is_denied:
             raise
@@ -186,15 +164,17 @@ async def run_once_async(
     terms = (every, tick, at_least, due_at, take_over, leave_mark, return_early)
     held = None
     try:
-        async with Run(name, space, timeout, *terms) as held:
-            _check_finished(await job(held))
+        with Results() as results:
+            async with Run(name, space, timeout, *terms) as held:
+                results.append(check_finished(await job(held)))
     except LockBusy as error:
         if held is not None or not error._is_denied:
             raise
     return held is not None
 
 
-def _check_finished(result: object) -> None:
+def check_finished(result: T) -> T:
     if runner_of_result(result) or is_future(result):
-        advice = "finish the work in the job, or use `run_once_async` for a coroutine"
+        advice = "finish the work in the job, or use the `_async` form for a coroutine"
         raise TypeError(f"the job has returned {result!r}: {advice}")
+    return result

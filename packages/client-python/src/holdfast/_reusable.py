@@ -15,6 +15,7 @@ from ._block import Block, F, G
 from ._errors import LockBusy
 from ._held import AsyncHeld, Grant, Held
 from ._lock import lock
+from ._lockspace import timeout_in
 from ._place import OwnExit
 from ._waiting import running_loop
 
@@ -85,7 +86,7 @@ class _Reusable(Generic[G]):
             return block, False
         if not blocking and timeout is not None:
             raise ValueError("a call that does not block takes no timeout")
-        block._timeout = timeout or 0
+        block._timeout = timeout_in(block._space, timeout or 0)
         return block, True
 
     def _add(self, block: Block, held: G, frame: FrameType | None, is_call: bool = False) -> G:

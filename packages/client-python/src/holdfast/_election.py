@@ -19,8 +19,8 @@ T = TypeVar("T")
 ABOUT_MAX = 980
 #: The program has ended its term itself.
 _STOPS = ("forked", "exit", "test")
-#: An agent or a cluster that was there may come back.
-_OUTAGES = ("no-agent", "unreachable", "unavailable", "disconnected", "agent-stopped")
+#: Any other failure of a campaign is an outage: an agent or a cluster that was there may come back.
+_FINAL = (None, "refused", "deadlock", "busy", *_STOPS)
 _OUTAGE_PAUSE = 1.0
 
 
@@ -70,7 +70,7 @@ class lead(Queued):
     def _recover(self, term: Grant | None, error: Exception) -> Steps[None]:
         """Raises the error, unless another campaign is due."""
         if term is None:
-            is_outage = isinstance(error, LockError) and error.reason in _OUTAGES
+            is_outage = isinstance(error, LockError) and error.reason not in _FINAL
             if not is_outage or self._timeout is not None:
                 raise error
             yield Answer(), now() + _OUTAGE_PAUSE

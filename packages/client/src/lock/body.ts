@@ -27,9 +27,9 @@ export function startBody<Result>(
 }
 
 /** The lock's loss, by the clock. A lock that the program has unlocked is not lost. */
-export function lossOf(lock: Lock): LockLostError | undefined {
+export function lossOf(granted: Lock): LockLostError | undefined {
   try {
-    lock.assertHeld()
+    granted.assertHeld()
   } catch (error) {
     if (LockLostError.is(error)) return error
   }

@@ -29,7 +29,7 @@ export const OF_NODE: OptionNames = optionNames(
 )
 
 const OF_CONNECT: OptionNames = optionNames(
-  'name reconnect onCallbackError detectDeadlocks trackWork backUpFirst mayBlockMs',
+  'name reconnect onCallbackError detectDeadlocks trackWork backUpFirst mayBlockMs clock',
 )
 
 const OF_LEAVE = optionNames('permanent withinMs')

@@ -2,6 +2,12 @@
 import { expect, test, vi } from 'vitest'
 import { run } from '../../src/commands/use/run/run.ts'
 
+// A real call has 30 s or more.
+vi.mock('../../../../packages/client/src/recipes/run-plan.ts', async (original) => {
+  const { planRun } = await original()
+  return { planRun: (...given) => ({ ...planRun(...given), claimMs: 1_000 }) }
+})
+
 vi.mock('@holdfast/client', async (original) => {
   const never = () => new Promise(() => undefined)
   const client = await original()
@@ -20,8 +26,8 @@ test('a node that falls silent is no busy lock, which `-E 0` would report as don
   await expect(run(request)).rejects.toMatchObject({ exitCode: 69 })
 })
 
-test('a grant that comes too late for `--at-least` does not run the job', async () => {
-  const flags = { space: 'default', wait: '600', nonblock: true, atLeast: '2s' }
+test('a grant that comes too late for its period does not run the job', async () => {
+  const flags = { space: 'default', wait: '600', nonblock: true, every: '2s' }
   const request = {
     name: 'late',
     command: ['true'],

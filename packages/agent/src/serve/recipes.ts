@@ -58,11 +58,13 @@ export const RECIPES: Readonly<Record<RecipeKind, Recipe>> = {
   },
 
   async 'run-once'({ lockspace, name, params, signal, lend }) {
+    // Clients of 0.4.0 send these two with every call.
+    const { leaveMark: _, returnEarly: __, ...options } = params
     const job = async (lock: Lock): Promise<void> => {
       if (!(await lend([lock]))) throw JOB_FAILED
     }
     try {
-      const ran = await runOnce(lockspace, name, { ...params, signal } as RunOnceOptions, job)
+      const ran = await runOnce(lockspace, name, { ...options, signal } as RunOnceOptions, job)
       return ran ? UNLOCKED : { outcome: 'denied', reason: 'the job runs or has run elsewhere' }
     } catch (error) {
       if (error !== JOB_FAILED) throw error

@@ -3,7 +3,7 @@
  * They apply to neither `enqueue` and `adopt`, nor to a leader's campaign and term.
  */
 export interface LockspaceDefaults {
-  /** How long a call may wait, in ms: a request, a recipe, or a conversion that asks for more. */
+  /** How long a call may wait, in ms: a request, a conversion that asks for more, or a recipe other than `runOnce`. */
   readonly timeoutMs?: number
   /** How long a lock may be held, in ms, unless it is persistent. */
   readonly maxHoldMs?: number

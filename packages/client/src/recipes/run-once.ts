@@ -13,6 +13,8 @@ import { checkedOptions } from '../base/check-options.ts'
 import { warnOfFallback } from '../base/fallback-warning.ts'
 import type { Name } from '../base/name.ts'
 import { deadline, eitherSignal, timeoutClock, untilAbort } from '../base/waiting.ts'
+import { resultUnlessLost } from '../lock/body.ts'
+import { withDefaults } from '../lock/defaults.ts'
 import { startHoldLimit } from '../lock/hold-limit.ts'
 import type { Lock } from '../lock/lock.ts'
 import { bytes } from '../lock/values.ts'
@@ -133,12 +135,15 @@ export function runOnce(
 }
 
 async function run(
-  lockspace: Lockspace,
+  space: Lockspace,
   name: Name,
   job: LockBody<unknown>,
   given?: RunOnceOptions,
 ): Promise<boolean> {
-  const options = checkedOptions(isRunOnceOptions, given as RunOnceOptions, 'runOnce')
+  const own = checkedOptions(isRunOnceOptions, given as RunOnceOptions, 'runOnce')
+  const [lockspace, defaults] = NamedLockspace.splitDefaults(space)
+  // A timeout that suits requests would cost the job its run in each short outage.
+  const options = withDefaults(own, defaults, ['maxHoldMs'])
   assertOneName(options)
   const early = Promise.withResolvers<true>()
   const whole = runAndStay(new RunClaim(lockspace, name, options), job, options, early)
@@ -167,8 +172,8 @@ async function runAndStay(
   }
   try {
     const endLimit = startHoldLimit(lock, maxHoldMs)
-    await runInsideRecipe(lockspace, [lock], () => job(lock)).finally(endLimit)
-    if (!lock.held) lock.signal.throwIfAborted()
+    const result = await runInsideRecipe(lockspace, [lock], () => job(lock)).finally(endLimit)
+    resultUnlessLost(result, lock)
   } catch (error) {
     // With `takeOver`, another program repeats the job as soon as the lock is free.
     if (takeOver) throw error

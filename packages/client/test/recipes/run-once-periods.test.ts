@@ -109,6 +109,17 @@ describe.each([false, true])('with takeOver %s', (takeOver) => {
   })
 })
 
+test('of the defaults of its lockspace, a job takes only maxHoldMs', async () => {
+  const space = one.lockspace('s', { timeoutMs: 10, maxHoldMs: 1_000 })
+  const blocker = await other.lockspace('s').acquire('job')
+  const slow = () => new Promise((end) => setTimeout(end, 2_000, 'report'))
+  const running = runOnce(space, 'job', { everyMs: DAY, takeOver: true }, slow).catch((e) => e)
+  await pass(MINUTE)
+  await blocker.unlock()
+  await pass(2_000)
+  expect(await running).toMatchObject({ code: 'lock-lost', result: 'report' })
+})
+
 test('a call whose period is long over runs nothing', async () => {
   const late = runOnce(one.lockspace('s'), 'job', { everyMs: MINUTE, dueAt: MIDNIGHT - DAY }, job)
   await expect(late).rejects.toThrow('too late')

@@ -93,6 +93,22 @@ const bugs: readonly Bug[] = [
     note: 'a job whose program has let go of its lock runs again',
     schedule: 'tickets-in-upgrades',
   },
+  {
+    name: 'compaction-forgets-periods',
+    file: 'packages/client/src/recipes/run-marker.ts',
+    find: "if (kind !== 'name')",
+    replace: 'if (false)',
+    note: 'a machine whose clock is some periods late repeats a job',
+    schedule: 'tickets-in-upgrades',
+  },
+  {
+    name: 'early-timer-names-last-period',
+    file: 'packages/client/src/recipes/run-plan.ts',
+    find: 'EARLY_MS_MAX = 500',
+    replace: 'EARLY_MS_MAX = 0',
+    note: 'two timers around the start of a period both run the job',
+    schedule: 'tickets-in-upgrades',
+  },
 ]
 
 export const savedStatePlants: readonly Bug[] = bugs.map((bug) => ({ ...bug, programs: true }))

@@ -3,7 +3,7 @@ import { handOver, OrphanNotFoundError, redeem } from '@holdfast/client'
 import { runOnce } from '@holdfast/client/recipes'
 import { Violation } from '../checkers/checker.ts'
 import { ABORT_REASON, type Job, type JobContext, take } from './jobs.ts'
-import { delay } from './virtual-system.ts'
+import { delay, timeOfDay } from './virtual-system.ts'
 
 /** Longer than any world. */
 const LONG_MS = 3_600_000
@@ -129,6 +129,26 @@ const markedRun: Job = async (context) => {
   await runOnce(cluster.lockspace(MARKED), name, () => look().finally(() => done.abort()), options)
 }
 
+const PERIOD_MS = 1_000
+/** Enough periods that a late clock meets markers which are compacted. */
+const SKEW_MS = 12 * PERIOD_MS
+
+/** Timers fire early, late or at any phase, on clocks that differ by many periods. No period may begin twice. */
+const periodicRun: Job = async ({ cluster, checker, random }) => {
+  const begun = begunIn.get(checker) ?? new Set()
+  begunIn.set(checker, begun)
+  for (let calls = 0; calls < 4; calls += 1) {
+    const period = Math.ceil(Math.max(1, timeOfDay() + random.below(SKEW_MS)) / PERIOD_MS)
+    const dueAt = period * PERIOD_MS + random.pick([-5, 0, random.below(0.9 * PERIOD_MS)])
+    await runOnce(cluster.lockspace(MARKED), 'report', { everyMs: PERIOD_MS, dueAt }, async () => {
+      if (begun.has(`${period}`) && checker.keepsReservations)
+        throw new Violation('programs', `the job has begun twice in period ${period}`)
+      begun.add(`${period}`)
+      await delay(random.below(random.pick([10, 10, 2 * PERIOD_MS])))
+    })
+  }
+}
+
 /** Each ticket of one world's backlog is tried again and again, so also several restarts after its use. */
 function createTicketBacklogJob(): Job {
   const [backlog, used] = [[] as string[], new Set<string>()]
@@ -171,4 +191,10 @@ export function createBacklogJob(): Job {
   return (context) => (context.random.chance(2, 3) ? tickets : orphans)(context)
 }
 
-export const reservationJobs: readonly Job[] = [lateRedeemer, backlog, rivalRedeemers, markedRun]
+export const reservationJobs: readonly Job[] = [
+  lateRedeemer,
+  backlog,
+  rivalRedeemers,
+  markedRun,
+  periodicRun,
+]

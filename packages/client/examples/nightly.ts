@@ -5,8 +5,8 @@ import { runOnce } from 'holdfast/recipes'
 export async function cleanUpOnce(
   cluster: Cluster,
   cleanUp: () => Promise<void>,
-  atLeastMs = 60_000,
+  everyMs = 86_400_000,
 ): Promise<string> {
-  const isMine = await runOnce(cluster.lockspace('jobs'), 'nightly', { atLeastMs }, cleanUp)
+  const isMine = await runOnce(cluster.lockspace('jobs'), 'nightly', { everyMs }, cleanUp)
   return isMine ? 'cleaned up' : 'another machine cleans up'
 }

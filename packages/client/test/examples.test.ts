@@ -163,7 +163,7 @@ describe('the recipes', () => {
 
   test('nightly.ts cleans up on one machine', async () => {
     const cleanUp = vi.fn(async () => undefined)
-    const ends = await Promise.all(programs.map((program) => cleanUpOnce(program, cleanUp, 100)))
+    const ends = await Promise.all(programs.map((program) => cleanUpOnce(program, cleanUp)))
     expect(ends.toSorted()).toEqual(['another machine cleans up', 'cleaned up'])
     expect(cleanUp).toHaveBeenCalledOnce()
   })

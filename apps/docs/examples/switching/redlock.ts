@@ -116,7 +116,7 @@ export const withHoldfast = (orders: Lockspace) => ({
   },
 
   async once(report: Work) {
-    await runOnce(orders, 'report', { atLeastMs: 60_000, returnEarly: true }, () => report())
+    await runOnce(orders, 'report', { atLeastMs: 60_000 }, () => report())
   },
 
   async expire(ttlMs: number) {

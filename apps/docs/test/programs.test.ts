@@ -160,7 +160,7 @@ test('the line of the crontab works as it stands', async () => {
   expect([await machine.ended, readdirSync(cache)]).toEqual([0, ['new']])
 })
 
-test('file-cache.ts: all see one text, whoever stalled or was killed with changes in memory', async () => {
+test('file-cache.ts: all see one text, whoever stalled, was killed or stopped with changes', async () => {
   const notes = join(folder, 'notes')
   const [first, second] = [start('file-cache', [notes]), start('file-cache', [notes])]
   /** What a program shows after it has added a line. */
@@ -170,21 +170,24 @@ test('file-cache.ts: all see one text, whoever stalled or was killed with change
     program.type('')
     const said = (): string[] => program.lines.slice(before)
     await expect.poll(said).toContain('')
-    return said().filter((one) => /^\w+$/.test(one) && one !== 'saved')
+    return said().filter((one) => /^\w+$/.test(one))
   }
   expect(await show(first, 'one')).toEqual(['one'])
   expect(await show(second, 'two')).toEqual(['one', 'two'])
   expect(await show(first, 'three')).toEqual(['one', 'two', 'three'])
   first.kill('SIGSTOP')
   const text = await show(second, 'four')
-  // A change is saved after a second, and nobody knows whether that was before the stop.
-  expect(text.filter((line) => line !== 'three')).toEqual(['one', 'two', 'four'])
+  expect(text).toEqual(['one', 'two', 'four'])
   first.kill('SIGCONT')
   expect(await show(first, '')).toEqual(text)
   expect(first.lines).toContain('the lock was lost, and maybe the last changes')
   await show(first, 'five')
   first.kill('SIGKILL')
-  expect((await show(second, '')).filter((line) => line !== 'five')).toEqual(text)
+  expect(await show(second, '')).toEqual(text)
+  await show(second, 'six')
+  second.kill('SIGTERM')
+  expect(await second.ended).toBe('SIGTERM')
+  expect(await show(start('file-cache', [notes]), '')).toEqual([...text, 'six'])
 })
 
 test('migrate.ts: what was half made is made again, and whoever comes later finds it made', async () => {

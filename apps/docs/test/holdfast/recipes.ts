@@ -17,6 +17,7 @@ export type {
 export {
   acquireAll,
   leaderElection,
+  lockedCache,
   readWriteLock,
   requestAll,
   runOnce,

@@ -76,12 +76,13 @@ export function acquireNested(
   lockspace: Lockspace,
   name: Name,
   options: AcquireOptions,
+  source: Pick<Lockspace, 'acquire'> = lockspace,
 ): Promise<Lock> {
   const wanted = { lockspace, names: [name], count: 1, mode: options.mode ?? 'EX' }
   const own = locksFor(wanted, enclosingTasks())
-  if (own.length === 0) return lockspace.acquire(name, options)
+  if (own.length === 0) return source.acquire(name, options)
   const ask = (more: AcquireOptions): Promise<Lock> =>
-    lockspace.acquire(name, { ...options, ...more, keep: false })
+    source.acquire(name, { ...options, ...more, keep: false })
   const isShared = own.every(({ mode }) => isCompatible(mode, wanted.mode))
   return isShared ? share(wanted, own, ask) : waitUnlessSelfBlocked(wanted, options, ask)
 }
@@ -109,11 +110,11 @@ async function share(
  * Waits with `wait`. Rejects with `LockDeadlockError` when functions that await such calls leave too few names.
  * A call with `timeoutMs` ends by itself, and its program may count on that error.
  */
-export function waitUnlessSelfBlocked(
+export function waitUnlessSelfBlocked<Grant>(
   wanted: Wanted,
   { signal, timeoutMs = Number.POSITIVE_INFINITY, noDeadlockWait }: WaitOptions,
-  wait: (limit: Pick<AcquireOptions, 'signal'>) => Promise<Lock>,
-): Promise<Lock> {
+  wait: (limit: Pick<AcquireOptions, 'signal'>) => Promise<Grant>,
+): Promise<Grant> {
   const outer = enclosingTasks()
   if (noDeadlockWait || Number.isFinite(timeoutMs) || locksFor(wanted, outer).length === 0)
     return wait({})
@@ -121,13 +122,13 @@ export function waitUnlessSelfBlocked(
   return watchWait(wanted, wait({ signal: eitherSignal(signal, deadlock.signal) }), deadlock)
 }
 
-function watchWait(
+function watchWait<Grant>(
   wanted: Wanted,
-  waiting: Promise<Lock>,
+  waiting: Promise<Grant>,
   deadlock: AbortController,
-): Promise<Lock> {
+): Promise<Grant> {
   const outer = enclosingTasks()
-  const { promise, resolve, reject } = Promise.withResolvers<Lock>()
+  const { promise, resolve, reject } = Promise.withResolvers<Grant>()
   const tasks = NamedLockspace.contextOf(wanted.lockspace)?.manager.tasks
   tasks?.noteCaller(resolve)
   let timer: NodeJS.Timeout | undefined

@@ -11,7 +11,7 @@
  */
 
 import { recipeLabels } from '@holdfast/lock-engine/internal'
-import { assertNoOptions, isShape } from '@holdfast/primitives/internal'
+import { assertNoOptions, type Check, isShape } from '@holdfast/primitives/internal'
 import { checkedOptions } from '../base/check-options.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import type { LockBody, Lockspace } from '../lockspace/lockspace.ts'
@@ -35,21 +35,47 @@ export function readWriteLock(
   nameOf(name)
   // biome-ignore lint/complexity/noArguments: the signature has no options
   assertNoOptions(arguments[2], 'readWriteLock')
+  return readAndWrite<LockBody<unknown>>(lockspace, name, PLAIN) as ReturnType<typeof readWriteLock>
+}
+
+/** What tells a cache from a plain read-write lock. */
+interface Variant<Body> {
+  readonly whose: string
+  readonly isOptions: Check
+  /** Where callers get their locks. Default: from the lockspace. */
+  readonly source?: Pick<Lockspace, 'acquire'>
+  bodyOf(body: Body): LockBody<unknown>
+}
+
+type Method<Body> = (first: HoldOptions | Body, second?: HoldOptions | Body) => Promise<unknown>
+
+/** The calls `read` and `write`, with the rules for options, nested calls and lost locks. */
+export function readAndWrite<Body>(
+  lockspace: Lockspace,
+  name: Name,
+  { whose, isOptions, source, bodyOf }: Variant<Body>,
+): Record<keyof typeof TERMS, Method<Body>> {
   const method =
-    (what: keyof typeof TERMS) =>
-    <Result>(first: HoldOptions | LockBody<Result>, second?: typeof first): Promise<Result> =>
+    (what: keyof typeof TERMS): Method<Body> =>
+    (first, second) =>
       watchCall(() => {
         const [body, options] = bodyAndOptions(what, first, second)
         // Most reads have no options, and then need no check and no copy.
         const params =
           options === undefined
             ? TERMS[what]
-            : { ...checkedOptions(isHoldOptions, options, 'a read-write lock'), ...TERMS[what] }
-        return runAndUnlock(lockspace, acquireNested(lockspace, name, params), body)
+            : { ...checkedOptions(isOptions, options as HoldOptions, whose), ...TERMS[what] }
+        const granting = acquireNested(lockspace, name, params, source)
+        return runAndUnlock(lockspace, granting, bodyOf(body as Body))
       })
   return { read: method('read'), write: method('write') }
 }
 
 const isHoldOptions = isShape<HoldOptions>({}, holdChecks)
+const PLAIN: Variant<LockBody<unknown>> = {
+  whose: 'a read-write lock',
+  isOptions: isHoldOptions,
+  bodyOf: (body) => body,
+}
 const label = recipeLabels.readWrite
 const TERMS = { read: { mode: 'PR', keep: true, label }, write: { mode: 'EX', label } } as const

@@ -266,6 +266,31 @@ const bugs: readonly Bug[] = [
     schedule: 'cached-locks',
   },
   {
+    name: 'cache-shares-before-flush',
+    file: 'packages/client/src/recipes/cache-keeper.ts',
+    find: 'for (let attempt = 1; ;',
+    replace:
+      "if (lock.mode === 'EX' && wanted === 'PR') void lock.handle.convert('PR')\n    for (let attempt = 1; ;",
+    note: 'a cache lets a reader in while it flushes',
+    schedule: 'locked-caches',
+  },
+  {
+    name: 'cache-gives-up-at-failure',
+    file: 'packages/client/src/recipes/cache-keeper.ts',
+    find: 'if (!entry.onClean || record.lostError()) break',
+    replace: 'break',
+    note: 'a cache gives its lock up although its flush has failed',
+    schedule: 'locked-caches',
+  },
+  {
+    name: 'close-skips-dirty-cache',
+    file: 'packages/client/src/recipes/cache-keeper.ts',
+    find: 'entry?.onClean && this.#bodies === 0',
+    replace: 'false',
+    note: '`close` does not wait for the flush of a cache',
+    schedule: 'locked-caches',
+  },
+  {
     name: 'waiting-notice-dropped',
     file: 'packages/client/src/lock/blocking-notices.ts',
     find: 'of this.#due.splice(0))',

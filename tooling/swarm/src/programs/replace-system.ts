@@ -22,6 +22,9 @@ export function replaceSystem(): void {
       if (hasThreads && specifier === 'node:worker_threads')
         return { url: threads, shortCircuit: true }
       if (ofHost.includes(resolved.url)) return { url: replicas, shortCircuit: true }
+      // A killed program would leave its listeners on the real process.
+      if (resolved.url === `${client}recipes/flush-at-signal.ts`)
+        return { url: virtual, shortCircuit: true }
       const isSystem = specifier === 'node:crypto' || specifier.startsWith('@holdfast/transport-ws')
       const isReplaced = resolved.url === timers || (isOfClient && isSystem)
       return isReplaced ? { url: virtual, shortCircuit: true } : resolved

@@ -12,6 +12,7 @@ import { runFaults } from '../schedules/run-faults.ts'
 import { leftInTables, missingRecovery, missingView } from '../world/conditions.ts'
 import { drawClientTimeout } from '../world/timeouts.ts'
 import type { World } from '../world/world.ts'
+import { cacheUser } from './cache-job.ts'
 import { stepClocks } from './clock-steps.ts'
 import {
   addProxy,
@@ -210,6 +211,7 @@ function drawJobs({ simulation, options }: World, random: Random): readonly Job[
     return [...reservationJobs, ...reservationJobs, ...ticketJobs, persistent, persistent]
   if (options.hasAccessFile) return jobs.flatMap((job) => [job, teamMember, teamMember])
   if (options.schedule === 'cached-locks') return [cached]
+  if (options.schedule === 'locked-caches') return [cacheUser]
   if (options.schedule === 'late-callbacks') return [lateCallbacks]
   if (options.limitsHolds) return jobs.flatMap((job) => [job, overstayer])
   return options.handsOver || simulation.random('tickets').chance(1, 6) ? ticketJobs : menu

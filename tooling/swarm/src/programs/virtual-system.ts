@@ -120,3 +120,8 @@ export function webSocketTransport({ identity }: { readonly identity: PeerIdenti
     close: async () => undefined,
   }
 }
+
+/** A simulated program gets no stop signals. */
+export function flushAtSignal(): () => void {
+  return () => undefined
+}

@@ -86,6 +86,9 @@ const lateCallbacks: Schedule = {
 /** The programs run only the job `cached`, so a blocking notice often follows a grant at once. */
 const cachedLocks: Schedule = { ...lateCallbacks, name: 'cached-locks' }
 
+/** The programs only read and write the same few caches. */
+const lockedCaches: Schedule = { ...lateCallbacks, name: 'locked-caches' }
+
 export const forPrograms: readonly Schedule[] = [
   inRestarts,
   inFaults,
@@ -97,4 +100,5 @@ export const forPrograms: readonly Schedule[] = [
   holdLimits,
   lateCallbacks,
   cachedLocks,
+  lockedCaches,
 ]

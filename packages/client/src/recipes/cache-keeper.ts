@@ -1,0 +1,328 @@
+/**
+ * Keeps the lock and the value of a `lockedCache`, and lends them to the tasks of its program.
+ *
+ *     nothing ──read: load──► PR ──another program writes, or this one: drop──► nothing
+ *     nothing ──write: load─► EX ──another program writes: flush, drop────────► nothing
+ *                             EX ──another program reads: flush───────────────► PR
+ *
+ * Invariant: each step runs with exclusive access to the local queue. So `load`, `flush` and `drop` overlap neither
+ * each other nor a read or a write. A notice takes its place in that queue, so nobody starves.
+ */
+import { isCompatible } from '@holdfast/lock-engine/internal'
+import type { LockMode } from '@holdfast/session/internal'
+import { delay } from '@holdfast/transport/timers'
+import { copyOfLoss, LockLostError, LockTimeoutError } from '../base/errors.ts'
+import { type Name, resourceOf } from '../base/name.ts'
+import {
+  deadline,
+  eitherSignal,
+  offAbort,
+  onAbort,
+  TIME_IS_UP,
+  withTimeout,
+} from '../base/waiting.ts'
+import { type LockspaceDefaults, withDefaults } from '../lock/defaults.ts'
+import { GrantedLock, type Lock } from '../lock/lock.ts'
+import type { LockRecord } from '../lock/lock-record.ts'
+import type { AcquireOptions } from '../lock/request-options.ts'
+import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
+import type { Drain } from '../manager/drain.ts'
+import { beginTask, enclosingTasks, endTask, type Task } from '../session/running-tasks.ts'
+import { flushAtSignal } from './flush-at-signal.ts'
+import { type Access, LocalQueue } from './local-queue.ts'
+import { runInsideRecipe, waitUnlessSelfBlocked } from './nested-calls.ts'
+
+/** The lock of a cache, as `load` and `flush` see it. */
+export interface CacheGrant<Token = bigint> {
+  /** The fencing token, which stays the same until the cache gives up its write lock. A load for a read has none. */
+  readonly token: Token
+  /** Aborts when the lock is lost. A `close` does not abort it. */
+  readonly signal: AbortSignal
+}
+
+/** How a cache reaches its store. These functions overlap neither each other nor a read or a write. */
+export interface CacheStore<Value> {
+  /** Reads the value, which is an object that writes change in place. Its error goes to the call that needs the value. */
+  load(grant: CacheGrant<bigint | undefined>): Value | PromiseLike<Value>
+  /** Stores the changes. After an error the cache keeps its lock, and tries again. */
+  flush(value: Value, grant: CacheGrant): unknown
+  /** Runs when the cache forgets a value. `lost` is given if changes of it were not flushed. */
+  drop?(value: Value, lost: LockLostError | undefined): unknown
+}
+
+/** One grant of the lock, and the value that was loaded under it. */
+interface Entry<Value> {
+  readonly lock: Lock
+  readonly record: LockRecord
+  readonly signal: AbortSignal
+  readonly value: Value
+  /** Present while the value is dirty. */
+  onClean?: (() => void) | undefined
+  isStopping?: true
+}
+
+const RETRY_MS = { first: 50, most: 2_000 }
+/** A program that stops gives up after so many failed flushes, which take about 5 s. */
+const ATTEMPTS_AT_STOP = 8
+
+export class CacheKeeper<Value> {
+  readonly #lockspace: Lockspace
+  readonly #defaults: LockspaceDefaults | undefined
+  readonly #name: Name
+  readonly #store: CacheStore<Value>
+  readonly #queue = new LocalQueue(() => this.#readerAccess())
+  #entry: Entry<Value> | undefined
+  #bodies = 0
+  /** Makes `close` wait for a dirty value. */
+  #dirtyTask: Task | undefined
+  /** The loss of changes that no `flush` has rejected with yet. */
+  #unreported: LockLostError | undefined
+
+  constructor(lockspace: Lockspace, name: Name, store: CacheStore<Value>) {
+    ;[this.#lockspace, this.#defaults] = NamedLockspace.splitDefaults(lockspace)
+    this.#name = name
+    this.#store = store
+  }
+
+  /** Like that of a lockspace, for PR and EX. The unlock of the result ends only this use. */
+  async acquire(_name: Name, given: AcquireOptions): Promise<Lock> {
+    const options = withDefaults(given, this.#defaults, ['timeoutMs'])
+    const { mode = 'EX', signal, anyOrder } = options
+    const wanted = mode === 'PR' ? 'shared' : 'exclusive'
+    const timeLeft = deadline(options)
+    signal?.throwIfAborted()
+    const access = this.#queue.tryEnter(wanted, anyOrder) ?? (await this.#wait(wanted, options))
+    try {
+      if (access === 'exclusive' && !this.#has(mode))
+        await this.#fill({ ...options, ...timeLeft() })
+    } catch (error) {
+      this.#queue.leave()
+      throw error
+    }
+    if (access !== wanted) this.#queue.share()
+    return new Use((this.#entry as Entry<Value>).record, mode, () => this.#queue.leave())
+  }
+
+  /** Runs the function of a read or a write, within its use. */
+  async run<Result>(use: Lock, body: (value: Value, lock: Lock) => Result): Promise<Result> {
+    const entry = this.#entry as Entry<Value>
+    if (use.mode === 'EX')
+      entry.onClean ??= flushAtSignal(() => {
+        entry.isStopping = true
+        this.#giveWayInTurn(entry.record)
+      })
+    this.#countBodies(1)
+    try {
+      return await body(entry.value, use)
+    } finally {
+      this.#countBodies(-1)
+    }
+  }
+
+  /** Flushes once, and rejects unless all changes since the last call are stored. */
+  async flush(releases: boolean): Promise<void> {
+    const wanted = {
+      lockspace: this.#lockspace,
+      names: [this.#name],
+      count: 1,
+      mode: 'EX',
+    } as const
+    await waitUnlessSelfBlocked(wanted, {}, (limit) => this.#wait('exclusive', limit))
+    const entry = this.#entry
+    try {
+      if (entry) await this.#flush(entry)
+      if (entry && (releases || entry.record.lostError())) await this.#drop(entry)
+    } finally {
+      this.#queue.leave()
+    }
+    const lost = this.#unreported
+    this.#unreported = undefined
+    if (lost) throw lost
+    if (releases) await entry?.lock[Symbol.asyncDispose]()
+  }
+
+  get #drain(): Drain | undefined {
+    return NamedLockspace.contextOf(this.#lockspace)?.manager.drain
+  }
+
+  #has(mode: LockMode): boolean {
+    const record = this.#entry?.record
+    return record !== undefined && !record.lostError() && (mode === 'PR' || record.mode === 'EX')
+  }
+
+  /** As for any kept lock, a program must have read its notices lately, and its lease must be valid. */
+  #readerAccess(): Access | undefined {
+    const home = this.#has('PR') ? this.#entry?.record.home : undefined
+    if (home && !home.untilPongsRead() && home.mayReuseKeptLock()) return 'shared'
+    return this.#has('PR') ? undefined : 'exclusive'
+  }
+
+  async #wait(wanted: Access, options: AcquireOptions): Promise<Access> {
+    const { mode = 'EX', signal } = options
+    let isLate = false
+    const busy = (): Error => {
+      isLate = true
+      const resource = resourceOf({ space: this.#lockspace.name, name: this.#name })
+      return new LockTimeoutError({ resource, mode }, 'this program is using the cache', 'busy')
+    }
+    // Once the lock is lost, nothing else notices that a call waits for its own caller.
+    const entry = this.#entry
+    const isOwn = ({ locks }: Task): boolean => locks.some(({ handle }) => handle === entry?.record)
+    const end = entry && enclosingTasks().some(isOwn) ? eitherSignal(signal, entry.signal) : signal
+    try {
+      const limits = { ...options, ...(end && { signal: end }) }
+      return await withTimeout(limits, busy, this.#queue.enter.bind(this.#queue, wanted))
+    } catch (error) {
+      // An earlier call waits for the cluster, and a request finds out why.
+      if (isLate && !this.#has('PR'))
+        (await this.#lockspace.acquire(this.#name, { ...options, timeoutMs: TIME_IS_UP })).release()
+      throw error
+    }
+  }
+
+  /** A reader that wants to write starts anew: two conversions to EX would deadlock. */
+  async #fill(options: AcquireOptions): Promise<void> {
+    if (this.#entry) await this.#drop(this.#entry)
+    // With `keep` the holder also hears of calls that do not wait.
+    const lock = await this.#lockspace.acquire(this.#name, { ...options, keep: !options.anyOrder })
+    const record = lock.handle as LockRecord
+    const drain = this.#drain
+    const lost = new AbortController()
+    const giveUp = (): void => this.#giveWayInTurn(record)
+    record.onEnd(() => {
+      offAbort(drain?.signal, giveUp)
+      if (!record.lostError()) return
+      lost.abort(record.lostError())
+      // The session is in the middle of a step.
+      void Promise.resolve().then(giveUp)
+    })
+    lock.onBlocking((wanted) => this.#giveWayInTurn(record, wanted))
+    if (drain?.hasBegun) giveUp()
+    else if (!record.lostError()) onAbort(drain?.signal, giveUp)
+    const { signal } = lost
+    try {
+      const value = await this.#runStep(record, () =>
+        this.#store.load({ token: lock.token, signal }),
+      )
+      if (value !== undefined && Object(value) !== value) throw new TypeError(NO_OBJECT)
+      this.#entry = { lock, record, signal, value }
+    } catch (error) {
+      unlock(lock)
+      throw error
+    }
+  }
+
+  /** A step is running work for `close`. It has the cache to itself, so a call of the cache in it is a deadlock. */
+  #runStep<Result>(record: LockRecord, step: () => Result | PromiseLike<Result>): Promise<Result> {
+    return runInsideRecipe(this.#lockspace, [new Use(record, 'EX', undefined)], step)
+  }
+
+  #giveWayInTurn(record: LockRecord, wanted: LockMode = 'EX'): void {
+    void this.#queue.enter('exclusive').then(async () => {
+      if (this.#entry?.record === record) await this.#giveWay(this.#entry, wanted)
+      this.#queue.leave()
+    })
+  }
+
+  /** Never rejects. Invariant: while the lock is held, it is not given up with a dirty value, unless the program stops. */
+  async #giveWay(entry: Entry<Value>, wanted: LockMode): Promise<void> {
+    const { lock, record } = entry
+    for (let attempt = 1; ; attempt += 1) {
+      await this.#flush(entry).catch(record.home.host.onCallbackError)
+      if (!entry.onClean || record.lostError()) break
+      if (attempt >= ATTEMPTS_AT_STOP && (entry.isStopping || this.#drain?.hasBegun)) break
+      await delay(Math.min(RETRY_MS.first * 2 ** (attempt - 1), RETRY_MS.most))
+    }
+    if (entry.onClean || !isCompatible('PR', wanted)) await this.#drop(entry)
+    else if (lock.mode === 'EX') await lock.convert('PR').catch(() => this.#drop(entry))
+  }
+
+  /** Leaves the value dirty if the lock is lost, because the next holder may have loaded before the flush has ended. */
+  async #flush(entry: Entry<Value>): Promise<void> {
+    const { record, value, signal } = entry
+    if (!entry.onClean || record.lostError()) return
+    try {
+      const grant = { token: record.token as bigint, signal }
+      await this.#runStep(record, () => this.#store.flush(value, grant))
+      await record.home.untilPongsRead()
+      record.assertHeld()
+      this.#markClean(entry)
+    } catch (error) {
+      if (!record.lostError()) throw error
+    }
+  }
+
+  async #drop(entry: Entry<Value>): Promise<void> {
+    const { lock, record, value } = entry
+    const { onCallbackError } = record.home.host
+    const lost = entry.onClean && lossOfChanges(record)
+    this.#entry = undefined
+    this.#unreported ??= lost
+    if (lost) onCallbackError(lost)
+    // A stop signal may end the process below, so let the warning be printed.
+    if (lost) await delay(0)
+    try {
+      await this.#store.drop?.(value, lost)
+    } catch (error) {
+      onCallbackError(error)
+    }
+    unlock(lock)
+    this.#markClean(entry)
+  }
+
+  #markClean(entry: Entry<Value>): void {
+    const { onClean } = entry
+    entry.onClean = undefined
+    this.#countBodies(0)
+    onClean?.()
+  }
+
+  /** A body is a task itself. It may await `close`, which then must not wait for the flush behind that body. */
+  #countBodies(change: number): void {
+    this.#bodies += change
+    if (this.#dirtyTask) endTask(this.#dirtyTask)
+    const entry = this.#entry
+    this.#dirtyTask = entry?.onClean && this.#bodies === 0 ? beginTask([entry.lock]) : undefined
+  }
+}
+
+const NO_OBJECT = '`load` must return an object that writes can change, such as { count: 0 }'
+
+/** With options, even a kept lock goes back to the cluster. Only a lost one can refuse that. */
+function unlock(lock: Lock): void {
+  lock.unlock({}).catch(() => undefined)
+}
+
+function lossOfChanges(record: LockRecord): LockLostError {
+  const end = { reason: 'asked', detail: 'the program stops, and `flush` keeps failing' } as const
+  const lost = record.lostError() ?? new LockLostError(record.subject(), record.token, end)
+  const message = `${lost.message}; the cache's changes since its last flush may be lost`
+  return copyOfLoss(lost, { message, cause: lost })
+}
+
+/** One task's share of the lock of a cache. */
+class Use extends GrantedLock {
+  readonly #mode: LockMode
+  #onEnd: (() => void) | undefined
+
+  constructor(record: LockRecord, mode: LockMode, onEnd: (() => void) | undefined) {
+    super(record)
+    this.#mode = mode
+    this.#onEnd = onEnd
+  }
+
+  override get mode(): LockMode {
+    return this.#mode
+  }
+
+  override convert(): Promise<void> {
+    return Promise.reject(new TypeError('a cache converts its lock itself'))
+  }
+
+  override unlock(): Promise<void> {
+    const onEnd = this.#onEnd
+    this.#onEnd = undefined
+    onEnd?.()
+    return Promise.resolve()
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * A value in memory that a lock keeps coherent across programs.
+ *
+ *     const stock = lockedCache(lockspace, 'stock', { load, flush })
+ *     await stock.write((items) => items.set('lamp', 3))
+ *     await stock.read((items) => items.get('lamp'))
+ *
+ * This is a read-write lock whose callers get their locks from a `CacheKeeper`, instead of from the cluster.
+ */
+import { assertCallback, assertObject } from '../base/check-options.ts'
+import { type Name, nameOf } from '../base/name.ts'
+import { isWaitOptions, type WaitOptions } from '../base/waiting.ts'
+import type { Lock } from '../lock/lock.ts'
+import type { Lockspace } from '../lockspace/lockspace.ts'
+import { CacheKeeper, type CacheStore } from './cache-keeper.ts'
+import { readAndWrite } from './read-write-lock.ts'
+
+/** A read or a write. It must not keep the value for later. */
+export type CacheBody<Value, Result> = (
+  value: Value,
+  lock: Pick<Lock, 'signal' | 'token' | 'held' | 'assertHeld'>,
+) => Result | PromiseLike<Result>
+
+/** A write-back cache of one value. Disposing of it calls `release`. */
+export interface LockedCache<Value> extends AsyncDisposable {
+  /** Runs `body` with the newest value, beside other reads. A hit costs no message. */
+  read<Result>(body: CacheBody<Value, Result>): Promise<Result>
+  /** The same, with limits for the wait. */
+  read<Result>(options: WaitOptions, body: CacheBody<Value, Result>): Promise<Result>
+  /**
+   * Runs `body` alone, to change the value in place. Its changes count even if it throws. They are flushed before
+   * another program gets the lock, and before this one stops.
+   */
+  write<Result>(body: CacheBody<Value, Result>): Promise<Result>
+  /** The same, with limits for the wait. */
+  write<Result>(options: WaitOptions, body: CacheBody<Value, Result>): Promise<Result>
+  /**
+   * Stores the changes now, and keeps the value. Rejects with the error of the store, or with `LockLostError` if
+   * changes were lost since the last call.
+   */
+  flush(): Promise<void>
+  /** Like `flush`, and then drops the value and unlocks. The next read or write loads it again. */
+  release(): Promise<void>
+}
+
+/** Creates a cache, which takes nothing before its first call. Tasks share the value only if they share this object. */
+export function lockedCache<Value>(
+  lockspace: Lockspace,
+  name: Name,
+  store: CacheStore<Value>,
+): LockedCache<Value> {
+  nameOf(name)
+  assertObject(store, 'a cache', 'load, flush')
+  const isLiteral = Object.getPrototypeOf(store) === Object.prototype
+  const unknown = Object.keys(store).find((key) => !['load', 'flush', 'drop'].includes(key))
+  if (isLiteral && unknown !== undefined)
+    throw new TypeError(`a cache has no option \`${unknown}\`: it takes load, flush and drop`)
+  assertCallback('load', store.load ?? null)
+  assertCallback('flush', store.flush ?? null)
+  assertCallback('drop', store.drop)
+  const keeper = new CacheKeeper(lockspace, name, store)
+  const calls = readAndWrite<CacheBody<Value, unknown>>(lockspace, name, {
+    whose: 'a cache',
+    isOptions: isWaitOptions,
+    source: keeper,
+    bodyOf: (body) => (use) => keeper.run(use, body),
+  })
+  const release = (): Promise<void> => keeper.flush(true)
+  const flush = (): Promise<void> => keeper.flush(false)
+  return { ...calls, flush, release, [Symbol.asyncDispose]: release } as LockedCache<Value>
+}

@@ -1,0 +1,204 @@
+import { setTimeout as delay } from 'node:timers/promises'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import type { Cluster } from '../../src/index.ts'
+import { type CacheStore, type LockedCache, lockedCache } from '../../src/recipes/index.ts'
+import { type TestCluster, testCluster } from '../../src/testing/index.ts'
+import { createEngineNode } from '../support/engine-node.ts'
+import { turn } from '../support/setting.ts'
+
+interface Counter {
+  count: number
+}
+
+let cluster: TestCluster
+let other: Cluster
+let stored: number
+let steps: string[]
+let errors: unknown[]
+
+beforeEach(async () => {
+  stored = 0
+  steps = []
+  errors = []
+  cluster = await testCluster({ onCallbackError: (error) => errors.push(error) })
+  other = await cluster.connect()
+})
+afterEach(() => cluster.close({ drainMs: 0 }))
+
+function cacheOf(program: Cluster, changes?: Partial<CacheStore<Counter>>): LockedCache<Counter> {
+  const note = (step: string): void => void steps.push(program === other ? `other ${step}` : step)
+  return lockedCache(program.lockspace('s'), 'counter', {
+    load() {
+      note('load')
+      return { count: stored }
+    },
+    async flush({ count }, { signal }) {
+      await delay(2, undefined, { signal })
+      note('flush')
+      stored = count
+    },
+    drop: (_value, lost) => note(lost ? 'drop changes' : 'drop'),
+    ...changes,
+  })
+}
+
+const get = ({ count }: Counter): number => count
+const add = (counter: Counter): number => ++counter.count
+const never = (): Promise<never> => new Promise(() => undefined)
+
+test('hits cost no message, also when they overlap', async () => {
+  const node = createEngineNode()
+  const program = await node.connect()
+  const cache = cacheOf(program)
+  const slowly = (body: typeof get) => (counter: Counter) => turn().then(() => body(counter))
+  await cache.write(add)
+  const before = node.messages
+  const calls = Array.from({ length: 200 }, (_, at) =>
+    at % 4 === 0 ? cache.write(slowly(add)) : cache.read(slowly(get)),
+  )
+  expect((await Promise.all(calls)).at(-1)).toBe(51)
+  await cache.flush()
+  expect([node.messages - before, stored, steps]).toEqual([0, 51, ['load', 'flush']])
+  await cache.release()
+  expect(node.lockCount).toBe(0)
+  await program.close()
+})
+
+test('a writer flushes for a reader and keeps its value, and drops it for a writer', async () => {
+  const [mine, theirs] = [cacheOf(cluster), cacheOf(other)]
+  await mine.write(add)
+  expect(await Promise.all([theirs.read(get), theirs.read(get)])).toEqual([1, 1])
+  expect(await mine.read(get)).toBe(1)
+  expect(steps.splice(0)).toEqual(['load', 'flush', 'other load'])
+  await theirs.write(add)
+  expect(steps).toEqual(['other drop', 'drop', 'other load'])
+  expect(await mine.read(get)).toBe(2)
+})
+
+test('programs that never pause lose no write, and starve nobody', async () => {
+  const caches = [cacheOf(cluster), cacheOf(other)]
+  const counts = [0, 0]
+  const loops = [0, 0, 1, 1].map(async (at) => {
+    while (Math.min(...counts) === 0 || steps.length < 20) {
+      await caches[at]?.write(add)
+      counts[at] = (counts[at] ?? 0) + 1
+      if ((counts[at] ?? 0) % 100 === 0) await turn()
+    }
+  })
+  await Promise.all(loops)
+  expect(await caches[0]?.read(get)).toBe((counts[0] ?? 0) + (counts[1] ?? 0))
+})
+
+test('a call that does not wait makes an idle cache give way', async () => {
+  const cache = cacheOf(cluster)
+  await cache.write(add)
+  await cacheOf(await cluster.connect(), { drop: () => undefined }).read(get)
+  await expect.poll(() => other.lockspace('s').tryAcquire('counter')).toBeDefined()
+})
+
+test('a failed flush keeps the lock, and is tried again', async () => {
+  const full = new Error('disk full')
+  const flush = vi.fn(({ count }: Counter) => {
+    if (flush.mock.calls.length < 4) throw full
+    stored = count
+  })
+  const cache = cacheOf(cluster, { flush })
+  const token = await cache.write((counter, lock) => add(counter) && lock.token)
+  await expect(cache.flush()).rejects.toBe(full)
+  expect(await cacheOf(other).read(get)).toBe(1)
+  expect(errors).toEqual([full, full])
+  expect(flush).toHaveBeenLastCalledWith({ count: 1 }, expect.objectContaining({ token }))
+})
+
+test('behind a flush that hangs, calls time out here and elsewhere', async () => {
+  const flush: CacheStore<Counter>['flush'] = (_, { signal }) => delay(60_000, 0, { signal })
+  const cache = cacheOf(cluster, { flush })
+  await cache.write(add)
+  const theirs = cacheOf(other)
+  const reads = [theirs.read({ timeoutMs: 150 }, get), theirs.read({ timeoutMs: 30 }, get)]
+  const busy = { code: 'lock-timed-out', reason: 'busy' }
+  await Promise.all(reads.map((read) => expect(read).rejects.toMatchObject(busy)))
+  await expect(cache.read({ timeoutMs: 10 }, get)).rejects.toMatchObject(busy)
+  await cluster.makeLost('s', 'counter')
+  expect(await cache.read(get)).toBe(0)
+})
+
+test('a failed load leaves no lock, and the next call loads again', async () => {
+  const load = vi.fn().mockRejectedValueOnce('no').mockReturnValueOnce(7)
+  const cache = cacheOf(cluster, { load: load.mockReturnValue({ count: 3 }) })
+  await expect(cache.read(get)).rejects.toBe('no')
+  await expect(cache.read(get)).rejects.toThrow('must return an object')
+  await other.lockspace('s').request('counter', () => undefined)
+  expect(await cache.read(get)).toBe(3)
+})
+
+test('changes that are lost with the lock are reported, and not flushed', async () => {
+  const cache = cacheOf(cluster)
+  await cache.write(add)
+  await cluster.makeLost('s', 'counter')
+  expect(await cache.read(get)).toBe(0)
+  expect(steps).toEqual(['load', 'drop changes', 'load'])
+  expect(errors).toMatchObject([{ message: expect.stringContaining('since its last flush') }])
+  await expect(cache.flush()).rejects.toBe(errors[0])
+  await cache.flush()
+})
+
+test.each([undefined, { drainMs: 60_000 }])('close(%o) flushes', async (options) => {
+  await cacheOf(other).write(add)
+  await other.close(options)
+  expect(steps).toEqual(['other load', 'other flush', 'other drop'])
+})
+
+test('a close that a write awaits flushes after it', async () => {
+  const cache = cacheOf(other)
+  await cache.write(add)
+  await cache.write(async (counter) => {
+    await other.close()
+    add(counter)
+  })
+  await expect.poll(() => stored).toBe(2)
+})
+
+test('a close gives up on a flush that keeps failing', { tags: ['slow'] }, async () => {
+  await cacheOf(cluster, { flush: () => Promise.reject('no') }).write(add)
+  await cluster.close()
+  expect(errors.at(-1)).toMatchObject({ message: expect.stringContaining('keeps failing') })
+})
+
+test('a read in a read passes a waiting writer; other nested calls are deadlocks', async () => {
+  const cache = cacheOf(cluster)
+  let writing: Promise<number> = never()
+  await cache.read(async () => {
+    writing = cacheOf(other).write({ noDeadlockWait: true }, add)
+    await delay(20)
+    expect(await cache.read(get)).toBe(0)
+  })
+  expect(await writing).toBe(1)
+  const deadlock = { code: 'lock-deadlock' }
+  await expect(cache.read(async () => await cache.write(add))).rejects.toMatchObject(deadlock)
+  await expect(cache.write(async () => await cache.flush())).rejects.toMatchObject(deadlock)
+})
+
+test('a read in a read fails when the lock is lost', async () => {
+  const cache = cacheOf(cluster)
+  const reading = cache.read(async () => {
+    await cluster.makeLost('s', 'counter')
+    await cache.read(get)
+  })
+  await expect(reading).rejects.toMatchObject({ code: 'lock-lost' })
+})
+
+test("a lockspace's timeout limits each call, and its maxHoldMs not the idle lock", async () => {
+  const space = cluster.lockspace('s', { timeoutMs: 20, maxHoldMs: 10 })
+  const cache = lockedCache(space, 'a', { load: () => ({ count: 0 }), flush: () => undefined })
+  const writing = cache.write((counter) => delay(60).then(() => add(counter)))
+  await expect(cache.read(get)).rejects.toMatchObject({ code: 'lock-timed-out' })
+  expect([await writing, await cache.read(get)]).toEqual([1, 1])
+})
+
+test('refuses what it cannot use', async () => {
+  expect(() => cacheOf(cluster, { flush: undefined as never })).toThrow('flush must be a function')
+  expect(() => cacheOf(cluster, { onDrop: get } as never)).toThrow('no option `onDrop`')
+  expect(() => lockedCache(cluster.lockspace('s'), 7 as never, {} as never)).toThrow('a name is')
+  await expect(cacheOf(cluster).read({ maxHoldMs: 1 } as never, get)).rejects.toThrow('maxHoldMs')
+})

@@ -37,7 +37,9 @@ test.each([
     rmSync(folder, { recursive: true })
   })
   const node = createEngineNode()
-  const writers = [await program(node), await program(node)].map((one) => fileWriter(one, 'f', file))
+  const writers = [await program(node), await program(node)].map((one) =>
+    fileWriter(one, 'f', file),
+  )
   const writeBoth = async (at: number): Promise<void> => {
     for (const half of order) await writers[half]?.(100 * half + at, Buffer.from(String(half)))
     await turn()

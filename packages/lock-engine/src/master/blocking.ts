@@ -71,14 +71,17 @@ function notifyAll(
 
 function notifyByLock(master: MasterServices, resource: Resource): void {
   const { changedWants = [], listeners, granted = [] } = resource.notices
-  // These hear of one call only, however many have changed.
-  const justGranted = changedWants.length > 0 && granted.length > 0 ? new Set(granted) : undefined
+  let justGranted: ReadonlySet<MasterCopy> | undefined
+  // A lock that was just granted hears of one call only, however many have changed.
+  const notifyOf = (waiter: MasterCopy, copy: MasterCopy): void => {
+    justGranted ??= new Set(granted)
+    if (haveSameOwner(copy, waiter)) return
+    notify(master, copy, highestBlocked(copy), justGranted.has(copy) ? undefined : waiter)
+  }
   for (const { copy: waiter, mode, range } of changedWants) {
     const holders = listeners?.conflicting(mode, range, bulkMin) ?? []
     if (holders.length === bulkMin) notifyLater(master, resource, { mode, range, isDenied: false })
-    else
-      for (const copy of holders.filter((holder) => !haveSameOwner(holder, waiter)))
-        notify(master, copy, highestBlocked(copy), justGranted?.has(copy) ? undefined : waiter)
+    else for (const copy of holders) notifyOf(waiter, copy)
   }
   for (const copy of granted) notifyGranted(master, copy, highestBlocked(copy))
   const { first } = resource.waiting

@@ -2,10 +2,11 @@
  * The lock rules in their most naive form: one list of all locks, scanned again for every question.
  * Written from `docs/calls.md`. Time stays below `deadlockMs`: there is no deadlock search in it.
  */
-import { covers } from '../../src/model/range.ts'
+
 import type { LockCall } from '../../src/internal.ts'
 import type { EngineEvent, LockMode, ValueBlock } from '../../src/model/messages.ts'
-import { modes, valueCell } from '../harness/specification.ts'
+import { covers } from '../../src/model/range.ts'
+import { valueCell } from '../harness/specification.ts'
 import * as rules from './rules.ts'
 import { alternateOf, blocks, isWriter, rank } from './rules.ts'
 
@@ -290,7 +291,9 @@ export class ReferenceTable {
     const { named, told } = lock
     const known = named?.range ?? rules.allOfIt
     const isWhole = ({ range }: rules.Pending): boolean => rules.isSame(range, rules.allOfIt)
-    const newcomer = calls.find(({ asked, range }) => !this.#seen.has(asked) && !covers(known, range))
+    const newcomer = calls.find(
+      ({ asked, range }) => !this.#seen.has(asked) && !covers(known, range),
+    )
     const stays = calls.some(({ asked }) => asked === named?.asked)
     if (top <= told && !newcomer && stays) return
     const seen = [...this.#seen]
@@ -298,9 +301,11 @@ export class ReferenceTable {
     const highest = calls
       .filter(({ asked }) => rank(asked.mode) === top)
       .sort((a, b) => Number(a.range.start - b.range.start) || age(a) - age(b))
-    const call = ((top <= told && newcomer) || (highest.find(isWhole) ?? highest[0])) as rules.Pending
+    const call = ((top <= told && newcomer) ||
+      (highest.find(isWhole) ?? highest[0])) as rules.Pending
     lock.named = isWhole(call) && (top > told || !newcomer) ? undefined : call
-    if (top > told || !rules.isSame(known, call.range)) this.#tell(lock, call.asked.mode, call.range)
+    if (top > told || !rules.isSame(known, call.range))
+      this.#tell(lock, call.asked.mode, call.range)
   }
 
   /** Conversions before requests, each from the head of its queue; again from the start after each. */

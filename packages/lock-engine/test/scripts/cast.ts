@@ -1,9 +1,10 @@
 /** The sessions and locks of a script by their names, and their events in the words of the script. */
-import { isSame } from '../../src/model/range.ts'
-import type { Claim } from '../../src/model/conversion.ts'
+
 import type { NodeId } from '@holdfast/primitives'
 import { invariant } from '@holdfast/primitives/internal'
+import type { Claim } from '../../src/model/conversion.ts'
 import type { EngineEvent } from '../../src/model/messages.ts'
+import { isSame } from '../../src/model/range.ts'
 import {
   anyNames,
   engineCommands,

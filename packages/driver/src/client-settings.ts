@@ -6,6 +6,7 @@
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { messageOf, readPlain, readVariables } from '@holdfast/primitives/internal'
+import type { TransportModule } from '@holdfast/transport'
 import { readSettings } from './settings-file.ts'
 import { readPath, readPemFile, readTextFile, readTokenFile } from './text-file.ts'
 
@@ -22,6 +23,7 @@ export interface ClientSettings {
   readonly ca?: string
   /** The absolute path of the file that has it. */
   readonly caFile?: string
+  readonly transport?: TransportModule
 }
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -50,7 +52,12 @@ export const TOKEN_VARIABLES: readonly string[] = [
 const CHOICES = ['HOLDFAST_ADDRESS', 'HOLDFAST_CLUSTER', ...TOKEN_VARIABLES.toSorted()]
 
 /** The variables that a settings file may have. */
-export const CLIENT_VARIABLES: readonly string[] = [...CHOICES, 'HOLDFAST_TLS_CA']
+export const CLIENT_VARIABLES: readonly string[] = [
+  ...CHOICES,
+  'HOLDFAST_TLS_CA',
+  'HOLDFAST_TRANSPORT',
+  'HOLDFAST_TRANSPORT_OPTIONS',
+]
 
 /** An empty variable counts as not set. Rejects with `TypeError` for a file that cannot be used. */
 export async function readClientSettings(
@@ -74,6 +81,25 @@ export async function readClientSettings(
     token: ofFile ?? token?.trim(),
     ...(path && { tokenFile: path }),
     ...(ca && { ca, caFile: resolve(readPath(authority)) }),
+    ...transportIn(all),
+  }
+}
+
+function transportIn(variables: Environment): Pick<ClientSettings, 'transport'> {
+  const { HOLDFAST_TRANSPORT: module, HOLDFAST_TRANSPORT_OPTIONS: text } = variables
+  if (module === undefined && text === undefined) return {}
+  if (module === undefined) throw new TypeError('the options of a transport need its module')
+  const options = readJsonObject(text ?? '{}')
+  if (options === undefined) throw new TypeError('the options of a transport must be a JSON object')
+  return { transport: { module: readPath(module), options } }
+}
+
+/** `undefined` for any other text. The parser's message would show the text, which may hold a password. */
+export function readJsonObject(text: string): object | undefined {
+  try {
+    return text.trimStart().startsWith('{') ? JSON.parse(text) : undefined
+  } catch {
+    return undefined
   }
 }
 

@@ -8,6 +8,7 @@ export {
   CLIENT_VARIABLES,
   type ClientSettings,
   readClientSettings,
+  readJsonObject,
   type SettingsListener,
   TOKEN_VARIABLES,
   tokenSourceOf,

@@ -39,7 +39,9 @@ export async function storeBacking(
   const host = await reachableHost(store, given.listen?.host)
   // A lock cluster of the same name may use this store too.
   const register = await openRegister(store, `members.${cluster}`)
-  if (given.advertise === undefined && isLoopback(host)) register.noteLoopback()
+  // Only a custom transport knows whether it reaches other machines.
+  if ((given.advertise ?? given.transport) === undefined && isLoopback(host))
+    register.noteLoopback()
   const { outageMs = store.defaultOutageMs, aloneMs, exclusiveName, quickStart } = given
   return {
     host,

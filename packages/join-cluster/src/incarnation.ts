@@ -21,7 +21,13 @@ import {
 import { driftUpgradeCommand, TIMINGS } from '@holdfast/membership/internal'
 import { createRandom } from '@holdfast/primitives'
 import { isWildcard } from '@holdfast/store/internal/own-place'
-import { createPacketCodec, type PeerIdentity, type Transport } from '@holdfast/transport'
+import {
+  type Channel,
+  createPacketCodec,
+  type PeerIdentity,
+  type Transport,
+} from '@holdfast/transport'
+import { customTransport, loadTransport } from '@holdfast/transport/internal/sockets'
 import { delay } from '@holdfast/transport/timers'
 import { webSocketTransport } from '@holdfast/transport-ws'
 import type { Backing } from './backing.ts'
@@ -31,6 +37,8 @@ import { clusterView } from './view.ts'
 export type IncarnationOptions = JoinOptions & {
   readonly name: string
   readonly cluster: string
+  /** As JSON. */
+  readonly data: string | undefined
   /** True when the program has given `timing` to an earlier incarnation. */
   readonly hadTiming?: boolean
 }
@@ -44,7 +52,7 @@ export async function startIncarnation(
   options: IncarnationOptions,
   backing: Backing,
 ): Promise<MemberIncarnation> {
-  const { cluster, name: node, listen = {}, peerToken, tls } = options
+  const { cluster, name: node, listen = {}, peerToken, tls, transport: custom } = options
   const { host, peerKeys } = backing
   const identity: PeerIdentity = {
     cluster,
@@ -52,16 +60,28 @@ export async function startIncarnation(
     incarnation: randomBytes(8).toString('hex'),
     role: 'peer',
   }
-  const transport = webSocketTransport({
-    identity,
-    listen: { host: listen.host ?? host, port: listen.port ?? 0 },
-    tokens: peerToken === undefined ? {} : { peer: peerToken },
-    ...(tls && { tls }),
-    peerKeys,
+  const common = { identity, tokens: peerToken === undefined ? {} : { peer: peerToken }, peerKeys }
+  const place = { host: listen.host ?? host, port: listen.port ?? 0 }
+  const transport = custom
+    ? await customTransport(await loadTransport(custom), common)
+    : webSocketTransport({ ...common, listen: place, ...(tls && { tls }) })
+  // A channel that comes before the state machine exists is dialed again.
+  let accept = (channel: Channel): void => channel.close('this member is starting')
+  transport.onChannel((channel) => accept(channel))
+  const listened = await transport.listen().catch(async (error: unknown) => {
+    await transport.close()
+    throw error
   })
-  const url = new URL(await transport.listen())
-  if (isWildcard(listen.host ?? '')) url.hostname = host.includes(':') ? `[${host}]` : host
-  return new MemberIncarnation(options, backing, transport, options.advertise ?? url.origin)
+  const address = options.advertise ?? (custom ? listened : reachable(listened, place.host, host))
+  const started = new MemberIncarnation(options, backing, transport, address)
+  accept = (channel) => started.accept(channel)
+  return started
+}
+
+function reachable(listened: string, bound: string, host: string): string {
+  const url = new URL(listened)
+  if (isWildcard(bound)) url.hostname = host.includes(':') ? `[${host}]` : host
+  return url.origin
 }
 
 export class MemberIncarnation {
@@ -76,7 +96,13 @@ export class MemberIncarnation {
   readonly #over = Promise.withResolvers<IncarnationEnd>()
   /** The last view reported to the application. */
   #view: View | undefined
+  /** The promises of `onView` that have not settled. */
+  readonly #handlers = new Set<Promise<unknown>>()
+  /** True once `onView` has had the view without members. */
+  #hasLostWork = false
+  #onHandlersEnd: (() => void) | undefined
   #isOver = false
+  isHandingOver = false
 
   constructor(
     options: IncarnationOptions,
@@ -85,6 +111,7 @@ export class MemberIncarnation {
     address: string,
   ) {
     const { cluster, node, incarnation } = transport.local
+    const { data } = options
     const clock = this.#clock
     this.#options = options
     this.#backing = backing
@@ -92,7 +119,7 @@ export class MemberIncarnation {
     this.#machine = createMembership({
       ...backing.options(),
       cluster,
-      self: { node, incarnation, address, votes: backing.votes },
+      self: { node, incarnation, address, votes: backing.votes, ...(data && { data }) },
       founded: foundingTime(),
       random: createRandom(randomBytes(16).toString('hex')),
       ...(options.timing && { timing: TIMINGS[options.timing] }),
@@ -100,7 +127,7 @@ export class MemberIncarnation {
     this.#peers = createPeerDirectory({
       transport,
       clock,
-      codec: createPacketCodec(),
+      codec: createPacketCodec({ limits: { frameBytesMax: transport.limits.frameBytesMax } }),
       // Assume WAN timeouts until a view supplies the cluster's timing.
       limits: { silenceMs: 2 * TIMINGS.wan.heartbeatMs, dialMs: TIMINGS.wan.suspectMs / 2 },
       onUp: (peer) => this.#driver.push({ kind: 'reached', node: peer.node }),
@@ -118,7 +145,11 @@ export class MemberIncarnation {
       guard: this.#guard,
       clockJumped: (lostMs) => ({ kind: 'clock-jumped', lostMs }),
     })
-    transport.onChannel((channel) => this.#peers.accept(channel))
+  }
+
+  accept(channel: Channel): void {
+    if (channel.remote.role === 'peer') this.#peers.accept(channel)
+    else channel.close('a member of joinCluster serves no clients')
   }
 
   /** Resolves when this incarnation has stopped and its port is free. */
@@ -136,9 +167,42 @@ export class MemberIncarnation {
     return !this.#isOver && this.#machine.mayContinue(this.#clock.now())
   }
 
-  leave(): void {
-    this.#driver.push({ kind: 'leave' })
-    this.#driver.push({ kind: 'handed-over' })
+  publish(data: string): void {
+    this.#driver.push({ kind: 'publish', data })
+  }
+
+  /** Call this between two turns of the driver. Else the machine might acknowledge a view that `onView` never gets. */
+  async leave(withinMs: number): Promise<void> {
+    if (this.#isOver) return
+    this.#machine.handle({ kind: 'hand-over', withinMs }, this.#clock.now())
+    this.#driver.push({ kind: 'tick' })
+    this.isHandingOver = true
+    try {
+      this.#report(undefined, false)
+      if (this.#handlers.size > 0)
+        await new Promise<void>((end) => {
+          this.#onHandlersEnd = end
+        })
+    } finally {
+      this.isHandingOver = false
+      this.#driver.push({ kind: 'leave' })
+      this.#driver.push({ kind: 'handed-over' })
+    }
+  }
+
+  /** The view without members is the last one, and only follows another. */
+  #report(view: View | undefined, isActive: boolean): void {
+    if (this.#hasLostWork) return
+    this.#hasLostWork = view === undefined
+    if (this.#view === undefined) return
+    const result = Object(this.#options.onView(clusterView(view, isActive)))
+    if (typeof result.then !== 'function') return
+    // Nothing handles this promise, so a rejection is still an unhandled one.
+    const handler = Promise.resolve(result).finally(() => {
+      this.#handlers.delete(handler)
+      if (this.#handlers.size === 0) this.#onHandlersEnd?.()
+    })
+    this.#handlers.add(handler)
   }
 
   #execute(output: MembershipOutput): void {
@@ -151,7 +215,7 @@ export class MemberIncarnation {
         this.#onInstalled(output.view)
         break
       case 'activated':
-        if (!this.#isOver) this.#options.onView(clusterView(this.#view, true))
+        this.#report(this.#view, true)
         this.#upgradeTiming()
         break
       case 'observed':
@@ -176,7 +240,7 @@ export class MemberIncarnation {
       dialMs: Math.max(PEER_LIMITS.dialMs, suspectMs / 2),
     })
     this.#view = view
-    if (!this.#isOver) this.#options.onView(clusterView(view, false))
+    this.#report(view, false)
   }
 
   /**
@@ -196,7 +260,7 @@ export class MemberIncarnation {
     this.#driver.stop()
     this.#backing.noteEnd?.(this.#transport.local)
     void this.#closeAll().then(() => this.#over.resolve(end))
-    if (this.#view !== undefined) this.#options.onView(clusterView(undefined, false))
+    this.#report(undefined, false)
   }
 
   async #closeAll(): Promise<void> {

@@ -1,9 +1,17 @@
 /** `joinCluster`: cluster membership and a lease for this process, without the lock manager. */
 import { checkNodeVersion } from '@holdfast/primitives/internal'
 import { defaultName } from '@holdfast/store/internal/own-place'
+import { resolveTransport } from '@holdfast/transport/internal/sockets'
+import { queueMicrotask } from '@holdfast/transport/timers'
 import { type Backing, storeBacking, voterBacking } from './backing.ts'
 import { type IncarnationOptions, type MemberIncarnation, startIncarnation } from './incarnation.ts'
-import { checkOptions, type JoinOptions } from './options.ts'
+import {
+  checkOptions,
+  encodeData,
+  handoverMsOf,
+  type JoinOptions,
+  type LeaveOptions,
+} from './options.ts'
 
 /** This process in its cluster. After an eviction it joins again by itself. */
 export interface Member extends AsyncDisposable {
@@ -15,10 +23,16 @@ export interface Member extends AsyncDisposable {
    */
   mayContinue(): boolean
   /**
-   * Leaves gracefully: stops acting and notifies the others, who then need not wait for its lease. This needs
-   * the store or a quorum, so apply a timeout.
+   * Replaces this member's `data`. A later view has it, or else newer data. Throws `RangeError` beyond 512 bytes
+   * as JSON, and `TypeError` for what JSON cannot hold.
    */
-  leave(): Promise<void>
+  setData(data: unknown): void
+  /**
+   * Leaves gracefully. It calls `onView` with a view without members, and waits for the promises of `onView`, at most
+   * for `withinMs`. Meanwhile `mayContinue` can stay true, and no newer view becomes active. Then it stops acting and
+   * notifies the others, who need not wait for its lease. That needs the store or a quorum, so apply a timeout.
+   */
+  leave(options?: LeaveOptions): Promise<void>
   /** Stops at once, like a crash. Idempotent. */
   close(): Promise<void>
   /** Resolves when the member has stopped permanently. */
@@ -39,8 +53,12 @@ export interface MemberEnd {
 export async function joinCluster(given: JoinOptions): Promise<Member> {
   checkNodeVersion(process.versions.node)
   const checked = checkOptions(given)
-  const { store, name = defaultName(), cluster = 'holdfast' } = checked
-  const options = { ...checked, name, cluster }
+  const { store, name = defaultName(), cluster = 'holdfast', data, transport } = checked
+  const options = {
+    ...{ ...checked, name, cluster },
+    ...(transport && { transport: resolveTransport(transport) }),
+    data: data === undefined ? undefined : encodeData(data),
+  }
   const backing = await (store
     ? storeBacking(store, cluster, checked)
     : voterBacking(name, checked))
@@ -56,11 +74,13 @@ class RunningMember implements Member {
   readonly name: string
   readonly stopped: Promise<MemberEnd>
   #incarnation: MemberIncarnation
+  #data: string | undefined
   #stopRequest: 'left' | 'closed' | undefined
 
   constructor(options: IncarnationOptions, backing: Backing, start: MemberIncarnation) {
     this.name = options.name
     this.#incarnation = start
+    this.#data = options.data
     this.stopped = this.#run(options, backing)
       .catch((error: unknown) => ({ why: 'halted', reason: String(error) }) as const)
       .then(async (end) => {
@@ -77,6 +97,7 @@ class RunningMember implements Member {
       if (why !== 'evicted') return { why, reason }
       if (this.#stopRequest === undefined)
         this.#incarnation = await startIncarnation(options, backing)
+      if (this.#data !== undefined) this.#incarnation.publish(this.#data)
       if (this.#stopRequest === undefined) continue
       this.#incarnation.end({ why: this.#stopRequest, reason })
       await this.#incarnation.ended
@@ -85,12 +106,20 @@ class RunningMember implements Member {
   }
 
   mayContinue(): boolean {
-    return this.#stopRequest === undefined && this.#incarnation.mayContinue()
+    const mayWork = this.#stopRequest === undefined || this.#incarnation.isHandingOver
+    return mayWork && this.#incarnation.mayContinue()
   }
 
-  async leave(): Promise<void> {
+  setData(data: unknown): void {
+    this.#data = encodeData(data)
+    this.#incarnation.publish(this.#data)
+  }
+
+  async leave(options: LeaveOptions = {}): Promise<void> {
+    const withinMs = handoverMsOf(options)
+    if (this.#stopRequest === undefined)
+      queueMicrotask(() => void this.#incarnation.leave(withinMs))
     this.#stopRequest ??= 'left'
-    this.#incarnation.leave()
     await this.stopped
   }
 

@@ -1,5 +1,5 @@
 import type { StoreOptions } from '@holdfast/membership'
-import { type MembershipFact, TIMINGS } from '@holdfast/membership/internal'
+import { DATA_LENGTH_MAX, type MembershipFact, TIMINGS } from '@holdfast/membership/internal'
 import {
   hasFields,
   isListOf,
@@ -15,6 +15,8 @@ import {
   worded,
 } from '@holdfast/primitives/internal'
 import type { Store } from '@holdfast/store'
+import type { TransportOption } from '@holdfast/transport'
+import { isTransportOption } from '@holdfast/transport/internal/sockets'
 import type { TlsSettings } from '@holdfast/transport-ws/internal'
 import type { ClusterView } from './view.ts'
 
@@ -26,9 +28,13 @@ export interface JoinOptions extends StoreOptions {
   readonly peers?: readonly { readonly node: string; readonly address: string }[]
   /**
    * Called with each view, and again when it is active. Stop the work that the view gives to others before you return:
-   * they may take it at once. Exceptions are not caught.
+   * they may take it at once. Only `leave` waits for a returned promise. Exceptions are not caught.
    */
-  readonly onView: (view: ClusterView) => void
+  readonly onView: (view: ClusterView) => unknown
+  /** What the views say about this member, such as its zone: at most 512 bytes as JSON. Default: nothing. */
+  readonly data?: unknown
+  /** A custom transport, in place of `listen` and `tls`. Default: WebSockets. */
+  readonly transport?: TransportOption
   /** Called for events that a log may show, such as `store-away` or `awaits`. */
   readonly onEvent?: (event: MembershipFact) => void
   /** Unique in the cluster. Default with a store: the host name with a random suffix. */
@@ -67,6 +73,8 @@ const isOptions = isShape<JoinOptions>(
       isListOf(hasFields({ node: name, address: text }), 100) as never,
     ),
     onEvent: callback,
+    data: () => true,
+    transport: isTransportOption,
     name,
     cluster: name,
     listen: isShape<NonNullable<JoinOptions['listen']>>(
@@ -103,10 +111,35 @@ export function checkOptions(given: JoinOptions): JoinOptions {
   return options
 }
 
+/** Throws `TypeError` or `RangeError`. */
+export function encodeData(data: unknown): string {
+  const text: string | undefined = JSON.stringify(data)
+  if (text === undefined) throw new TypeError('data: give a value that JSON can hold, or null')
+  const bytes = Buffer.byteLength(text)
+  if (bytes <= DATA_LENGTH_MAX) return text
+  throw new RangeError(`data: ${bytes} bytes as JSON are more than ${DATA_LENGTH_MAX}`)
+}
+
+const isLeaveOptions = isShape<LeaveOptions>({}, { withinMs: option.whole(0, 3_600_000) })
+
+/** The options of `member.leave`. */
+export interface LeaveOptions {
+  /** How long the promises of `onView` may take, in ms. Default 10,000. */
+  readonly withinMs?: number
+}
+
+/** Throws `TypeError`. */
+export function handoverMsOf(given: LeaveOptions): number {
+  const errors = optionFaults(isLeaveOptions, given, 'leave')
+  if (errors.length > 0) throw new TypeError(errors.join('; '))
+  return given.withinMs ?? 10_000
+}
+
 function conflicts(options: JoinOptions): readonly string[] {
   const {
     store,
     peers,
+    transport,
     exclusiveName,
     outageMs = store?.defaultOutageMs ?? 60_000,
     aloneMs = 0,
@@ -124,7 +157,10 @@ function conflicts(options: JoinOptions): readonly string[] {
     ...useless
       .filter((key) => options[key] !== undefined)
       .map((key) => `${key}: leave it out with ${peers ? 'peers' : 'a store'}`),
-    ...(peers !== undefined && options.listen?.port === undefined
+    ...(['listen', 'tls'] as const)
+      .filter((key) => transport !== undefined && options[key] !== undefined)
+      .map((key) => `${key}: leave it out with a custom transport`),
+    ...(peers !== undefined && (transport ?? options.listen?.port) === undefined
       ? ['listen.port is missing']
       : []),
     ...(aloneMs > outageMs ? [`aloneMs must not exceed outageMs, which is ${outageMs}`] : []),

@@ -65,7 +65,7 @@ test('a member may continue in a view that waits for a dead one, and the last vi
   await expect.poll(() => seen.slice(-2)).toEqual(['1 waits true', '1 active true'])
   expect(eras).toEqual(eras.toSorted((a, b) => a - b))
   await first.leave()
-  expect(seen.at(-1)).toBe('0 waits false')
+  expect([seen.at(-1), first.mayContinue()]).toEqual(['0 waits true', false])
 })
 
 test('voters share the work without a store', async () => {

@@ -37,7 +37,13 @@ import { forwardCommands, onAdminCommand } from './rules/admin-commands.ts'
 import { dropStaleJoins, onReached, requestJoin } from './rules/admission.ts'
 import { compareGivenTiming } from './rules/agreed-timing.ts'
 import type { TimerName } from './rules/agreement.ts'
-import { onHandedOver, onLeave, requestLeave } from './rules/departure.ts'
+import {
+  onHandedOver,
+  onHandOver,
+  onHandoverTimeout,
+  onLeave,
+  requestLeave,
+} from './rules/departure.ts'
 import { onFenceFailed, retryFence } from './rules/fencing.ts'
 import { sendHeartbeats } from './rules/heartbeat.ts'
 import {
@@ -47,6 +53,7 @@ import {
   onClockJumped,
   reportLease,
 } from './rules/local-health.ts'
+import { onPublish } from './rules/member-data.ts'
 import { onProposeNotes, sendNotes } from './rules/notes.ts'
 import { checkQuorum, onBatch } from './rules/proposal-batching.ts'
 import { compareProtocol } from './rules/protocol.ts'
@@ -141,6 +148,7 @@ class MembershipMachine implements Membership {
   mayContinue(now: Instant): boolean {
     const started = this.#state
     if (started === undefined || started.life.ended || started.life.hasSentFinalLeave) return false
+    if (now >= (started.life.handover?.until ?? Infinity)) return false
     const { until } = started.lease
     if (until === undefined || now >= until || !isSelfMember(started)) return false
     // A process must not act once it learns that a newer view is active, because that view may have evicted
@@ -156,7 +164,9 @@ class MembershipMachine implements Membership {
   }
 
   leaseRemaining(now: Instant): Millis {
-    return this.mayContinue(now) ? (this.#state?.lease.until ?? now) - now : 0
+    const { lease, life } = this.#state ?? {}
+    const until = Math.min(lease?.until ?? now, life?.handover?.until ?? Infinity)
+    return this.mayContinue(now) ? until - now : 0
   }
 
   hearsAll(now: Instant): boolean {
@@ -250,6 +260,12 @@ function take(state: State, input: MembershipInput): void {
     case 'handed-over':
       onHandedOver(state)
       break
+    case 'hand-over':
+      onHandOver(state, input.withinMs)
+      break
+    case 'publish':
+      onPublish(state, input.data)
+      break
     case 'propose':
       onProposeNotes(state, input.notes)
       break
@@ -305,6 +321,9 @@ function onTimer(state: State, timer: TimerName): void {
       break
     case 'leave':
       requestLeave(state)
+      break
+    case 'hand-over':
+      onHandoverTimeout(state)
       break
     default:
       state.agreement.onTimer(state, timer)

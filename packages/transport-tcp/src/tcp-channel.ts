@@ -47,6 +47,7 @@ export function createTcpChannel(
 
   return {
     ...facts,
+    isSecured: true,
     from: placeOf(socket),
     send(frame): SendResult {
       if (isClosing || frame.length === 0 || frame.length > frameBytesMax) return 'refused'

@@ -76,8 +76,11 @@ async function publish(name: string, text: string, what: string): Promise<() => 
 }
 
 /** The token that a node of this user left for the address; `undefined` when there is none. */
-export async function readLoopbackToken(address: string): Promise<string | undefined> {
-  const port = socketPathOf(address) ?? loopbackPort(address)
+export async function readLoopbackToken(
+  address: string,
+  isOfCustomTransport = false,
+): Promise<string | undefined> {
+  const port = isOfCustomTransport ? address : (socketPathOf(address) ?? loopbackPort(address))
   return port === undefined ? undefined : (await readNewest(tokenFile(port)))?.text
 }
 

@@ -73,6 +73,7 @@ export function createWebSocketChannel(options: WebSocketChannelOptions): Channe
     from: placeOf(socket),
     isDirect: options.isDirect === true,
     tokenName: options.tokenName,
+    isSecured: true,
     send(frame): SendResult {
       const taken = frame.length > 0 && frame.length <= limits.frameBytesMax
       if (closing || !taken || webSocket.readyState !== webSocket.OPEN) return 'refused'

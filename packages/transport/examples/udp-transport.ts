@@ -1,6 +1,6 @@
 /**
  * A transport over UDP, written from the contract's documentation: an example of an adapter whose
- * path loses, repeats and reorders. It has no encryption and no credentials: for a network that has.
+ * path loses, repeats and reorders. It has no encryption: for a network that has.
  *
  * A datagram begins with its kind (1 byte) and the sender's number for the channel (16 bytes), then
  * the frame. The dialer repeats its hello until it is answered; the acceptor answers every copy of
@@ -47,6 +47,14 @@ const CHANNELS_MAX = 1_024
 
 /** Channels that were closed are remembered this long, so that late datagrams do not revive them. */
 const CLOSED_MAX = 4_096
+
+/** The export that the option `transport` loads. A client takes any port, so it can share its node's options. */
+export default function create(
+  identity: PeerIdentity,
+  options: Omit<UdpTransportOptions, 'identity'>,
+): Transport {
+  return udpTransport({ ...options, identity, ...(identity.role === 'client' && { port: 0 }) })
+}
 
 export function udpTransport(options: UdpTransportOptions): Transport {
   return new UdpTransport(options)

@@ -9,6 +9,7 @@ export { createOpening, type Opening } from './adapter/opening.ts'
 export type { Wait } from './adapter/wait.ts'
 export { CODEC_LIMITS } from './codec/limits.ts'
 export { createPacketCodec } from './codec/packet.ts'
+export type { TransportFactory, TransportModule, TransportOption } from './custom/option.ts'
 export { TransportError } from './errors.ts'
 export { TRANSPORT_LIMITS, transportLimits } from './limits.ts'
 export type {

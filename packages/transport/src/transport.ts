@@ -95,6 +95,11 @@ export interface Channel {
   readonly from?: string
   /** True when the adapter knows that no tunnel or proxy is between the two sides. */
   readonly isDirect?: boolean
+  /**
+   * True when the adapter checks tokens itself and delivers each frame in order and exactly once, as ours do. Holdfast
+   * then adds neither its proof of the token nor a link. Both ends must agree.
+   */
+  readonly isSecured?: boolean
   /** The listener's name for the token that the other side has shown. Absent when that token has no name. */
   readonly tokenName?: string | undefined
   /**

@@ -23,6 +23,8 @@ export interface AccessOptions {
   readonly address?: string
   readonly cluster?: string
   readonly tokenFile?: string
+  readonly transport?: string
+  readonly transportOptions?: string
   readonly json?: boolean
   /** The URL of a store, whose record names the nodes. */
   readonly store?: string
@@ -75,10 +77,12 @@ async function resolveAccess(
     (cause: Error) => Promise.reject(usageError(cause.message, { cause })),
   )
   // That module loads the client, which `--help` does not need.
-  const { readTypedAddresses } = await import('./address.ts')
-  const addresses = readTypedAddresses(address ?? typed)
+  const { checkTransport, readTypedAddresses } = await import('./address.ts')
+  const addresses = readTypedAddresses(address ?? typed, settings.transport !== undefined)
+  await checkTransport(settings)
   // In a node's container the command asks that node, which also answers while the store is away.
-  const url = store || (!hasAddress && ofNode.length === 0 && inherited['HOLDFAST_STORE'])
+  const asksOwnNode = ofNode.length > 0 && settings.transport === undefined
+  const url = store || (!hasAddress && !asksOwnNode && inherited['HOLDFAST_STORE'])
   if (url && address === undefined) {
     // Settings with an address have the token of other nodes.
     return await accessByStore(url, settings, !hasAddress || Boolean(tokenFile), discovery)
@@ -86,6 +90,7 @@ async function resolveAccess(
   if (store) warn('--store is not read: you gave --address')
   const isNamed = [undefined, inherited['HOLDFAST_ADDRESS']].includes(address)
   if (hasAddress) return { addresses, ...settings, isNamed }
+  if (settings.transport) throw usageError('a custom transport needs --address or --store')
   const node = await tlsNodeOf(inherited, settings.token)
   if (node !== undefined)
     return { addresses: readTypedAddresses(node.address), ...settings, token: node.token }
@@ -97,8 +102,11 @@ async function resolveAccess(
   }
 }
 
-function variablesOf({ address, cluster, tokenFile }: AccessOptions): Environment {
+export function variablesOf(options: AccessOptions): Environment {
+  const { address, cluster, tokenFile, transport, transportOptions } = options
   return {
+    ...(transport && { HOLDFAST_TRANSPORT: transport }),
+    ...(transportOptions && { HOLDFAST_TRANSPORT_OPTIONS: transportOptions }),
     ...(address !== undefined && { HOLDFAST_ADDRESS: address }),
     ...(cluster !== undefined && { HOLDFAST_CLUSTER: cluster }),
     ...(tokenFile !== undefined && {

@@ -9,8 +9,14 @@ export interface GlobalOptions extends AccessOptions {
   readonly wide?: boolean
 }
 
-export function withAccess(command: Command): Command {
+export function withTransportFlags(command: Command): Command {
   return command
+    .option('--transport <module>', 'a custom transport (HOLDFAST_TRANSPORT)')
+    .option('--transport-options <json>', 'its options (HOLDFAST_TRANSPORT_OPTIONS)')
+}
+
+export function withAccess(command: Command): Command {
+  command
     .option(
       '--address <list>',
       'nodes to try, in order: localhost:7400 or wss://n1 (HOLDFAST_ADDRESS)',
@@ -21,7 +27,7 @@ export function withAccess(command: Command): Command {
     )
     .option('--cluster <name>', 'the name of the cluster (HOLDFAST_CLUSTER)')
     .option('--token-file <file>', 'a file with the access token (HOLDFAST_ACCESS_TOKEN_FILE)')
-    .option('--json', 'for programs: JSON on both streams')
+  return withTransportFlags(command).option('--json', 'for programs: JSON on both streams')
 }
 
 /** Lets a flag with choices take them in any letter case. */

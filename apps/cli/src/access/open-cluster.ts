@@ -44,13 +44,14 @@ export function openCluster(
 }
 
 export function dialOptionsOf(access: Access): ConnectOptions {
-  const { cluster, ca, caFile, hidesToken, members } = access
+  const { cluster, ca, caFile, hidesToken, members, transport } = access
   const token = tokenSourceOf(access)
+  const tls = { ...(ca && caFile && { ca, caFile }), ...(hidesToken && { hidesToken }) }
   return {
     cluster,
     ...(token === undefined ? {} : { token }),
     ...(members && { [MEMBERS]: members }),
-    tls: { ...(ca && caFile && { ca, caFile }), ...(hidesToken && { hidesToken }) },
+    ...(transport ? { transport } : { tls }),
   }
 }
 

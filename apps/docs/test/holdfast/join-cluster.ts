@@ -2,6 +2,7 @@ export type {
   ClusterMember,
   ClusterView,
   JoinOptions,
+  LeaveOptions,
   Member,
   MemberEnd,
 } from '@holdfast/join-cluster'

@@ -53,7 +53,8 @@ export function readConfiguration({
   const values: Record<string, unknown> = {}
   const absent = new Set<string>()
   const firstOfSettings = faults.length
-  for (const setting of settings) {
+  const isCustom = find('transport', sources, entries) !== undefined
+  for (const setting of isCustom ? settings.map(forCustomTransport) : settings) {
     const given = find(setting.key, sources, entries)
     const value = given === undefined ? setting.defaultValue : valueIn(given, setting, diagnostics)
     if (value !== undefined) values[setting.key] = value
@@ -66,6 +67,7 @@ export function readConfiguration({
       `name is missing: give ${flagOf('name')} NAME, ${variableOf('name')} or "name"`,
     )
   }
+  faults.push(...transportErrors(absent))
   if (faults.length > 0) return { ok: false, faults }
   const given = { ...defaultsOnStore(absent), ...values } as unknown as NodeSettings
   // All nodes may have the same list of peers, which then includes the node itself.
@@ -73,6 +75,18 @@ export function readConfiguration({
   checkTogether(complete, diagnostics)
   if (faults.length > 0) return { ok: false, faults }
   return { ok: true, settings: complete, ...(warnings.length === 0 ? {} : { warnings }) }
+}
+
+function forCustomTransport(setting: Setting): Setting {
+  return { ...setting, schema: setting.customSchema ?? setting.schema }
+}
+
+function transportErrors(absent: ReadonlySet<string>): readonly string[] {
+  if (absent.has('transport'))
+    return absent.has('transportOptions') ? [] : ['transportOptions: needs a transport']
+  return ['host', 'port', 'socketPath', 'tlsCert', 'tlsKey', 'tlsCa']
+    .filter((key) => !absent.has(key))
+    .map((key) => `${key}: a custom transport does not use it; see transportOptions`)
 }
 
 /** The chart and the manifests of 0.4.0 set `HOLDFAST_LEAVE_MS`. */

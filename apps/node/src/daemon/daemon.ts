@@ -142,7 +142,14 @@ function stopRequests(endWithStdin: boolean, onReload: (() => void) | undefined)
 
 async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
   const { name, cluster, host, port, peers, votes, weight, locksMax, timing } = settings
-  const { httpHost, httpPort, clientTokenFile, store, chosenByNode = [] } = settings
+  const {
+    httpHost,
+    httpPort,
+    clientTokenFile,
+    store,
+    transport: module,
+    chosenByNode = [],
+  } = settings
   const { dataDir = store === undefined ? join('.holdfast', name) : undefined } = settings
   // The node may share this setting with clients, pointing at the token file in its data directory. That file
   // does not exist until the first start creates it.
@@ -178,6 +185,7 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
     votersMax: settings.votersMax,
     socketPath: settings.socketPath && resolve(settings.socketPath),
     advertise: settings.advertise,
+    transport: module === undefined ? undefined : { module, options: settings.transportOptions },
     clientToken: isOwnFile ? settings.clientToken : await tokenOf('clientToken', settings),
     peerToken: await tokenOf('peerToken', settings),
     spareClientToken: settings.secondaryClientToken,

@@ -16,6 +16,8 @@ interface StartSettings {
   readonly port: number
   readonly socketPath?: string
   readonly advertise?: string
+  readonly transport?: string
+  readonly transportOptions?: object
   readonly httpHost: string
   readonly httpPort?: number
   readonly dataDir?: string

@@ -3,7 +3,7 @@
  * variables are derived from it.
  */
 import { readAddresses } from '@holdfast/client/internal'
-import { readPath } from '@holdfast/driver/internal'
+import { readJsonObject, readPath } from '@holdfast/driver/internal'
 import {
   readList,
   readMillis,
@@ -33,6 +33,8 @@ export interface Setting {
   readonly about: string
   /** The schema of the option of `createNode`, or a narrower one. Its description has the allowed values. */
   readonly schema: z.ZodType
+  /** Takes the place of `schema` with a custom transport, whose addresses have any form. */
+  readonly customSchema?: z.ZodType
   /** Parses the user's string. Returns `undefined` if it is invalid. */
   readonly read: (text: string) => unknown
   readonly defaultValue?: unknown
@@ -70,6 +72,7 @@ const votes = z
   .default(1)
   .describe(`${optionFields.votes.description}`)
 const peer = peerSchema.extend({ address, votes })
+const anyAddress = z.string().min(1).max(256).describe('an address of the transport')
 
 /** All settings, in the order of `--help` and of the reference. */
 export const settings: readonly Setting[] = [
@@ -133,7 +136,19 @@ export const settings: readonly Setting[] = [
     key: 'advertise',
     about: 'the address that others dial (default: the one listened on)',
     schema: address,
+    customSchema: anyAddress,
     read: readPlain,
+  },
+  {
+    key: 'transport',
+    about: 'the module of a custom transport, which takes the place of host, port and TLS',
+    ...path('a file or a package'),
+  },
+  {
+    key: 'transportOptions',
+    about: 'the options of that module, as a JSON object',
+    schema: z.record(z.string(), z.unknown()).describe('a JSON object'),
+    read: readJsonObject,
   },
   {
     key: 'peers',
@@ -142,6 +157,10 @@ export const settings: readonly Setting[] = [
       .array(peer)
       .max(100)
       .describe('a list such as n2=ws://127.0.0.1:7401,n3=ws://127.0.0.1:7402'),
+    customSchema: z
+      .array(peer.extend({ address: anyAddress }))
+      .max(100)
+      .describe('a list such as n2=ADDRESS,n3=ADDRESS'),
     defaultValue: [],
     read: asPeers,
   },

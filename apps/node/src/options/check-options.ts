@@ -44,7 +44,7 @@ function conflicts(options: NodeOptions): readonly string[] {
         peers: options.peers ?? [],
         join: options.join ?? false,
         host: options.listen?.host ?? '127.0.0.1',
-        // A custom transport handles authentication and encryption itself.
+        // A custom transport encrypts by itself, and may also authenticate its peers.
         hasPeerToken: (options.peerToken ?? options.transport ?? options.store) !== undefined,
         hasTls: (options.tls ?? options.transport ?? options.store) !== undefined,
       },
@@ -135,8 +135,11 @@ function peerErrors(options: NodeOptions): readonly string[] {
 function tokenErrors(options: NodeOptions): readonly string[] {
   const { peerToken, sparePeerToken, clientToken, spareClientToken } = options
   const errors: string[] = []
-  if (options.accessFile !== undefined && options.transport !== undefined) {
-    errors.push('accessFile: a transport of your own cannot tell the users apart; leave one out')
+  const trustsPeers = options.transport !== undefined && (peerToken ?? options.store) === undefined
+  if (options.accessFile !== undefined && trustsPeers) {
+    errors.push(
+      'accessFile: with a custom transport give peerToken, or a user could speak as a node',
+    )
   }
   const [ofPeers, ofClients] = [
     { peerToken, sparePeerToken },

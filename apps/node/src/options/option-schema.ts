@@ -8,6 +8,7 @@ import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import { TIMINGS } from '@holdfast/membership/internal'
 import { isNodeName, option } from '@holdfast/primitives/internal'
 import { CLIENT_LIMITS } from '@holdfast/session'
+import { isTransportOption } from '@holdfast/transport/internal/sockets'
 import * as z from 'zod'
 import type { NodeOptions, NodePeer, NodeTls } from './options.ts'
 
@@ -113,7 +114,9 @@ export const optionFields: Fields<NodeOptions> = {
   sessionTimeoutMs: whole(0, 10_000),
   limits: z.strictObject(limitFields).partial(),
   clientLimits: each(CLIENT_LIMITS, amount).partial(),
-  transport: callback,
+  transport: z
+    .custom(isTransportOption)
+    .describe('a module, { module, options }, or a function that creates a transport'),
   fence: callback,
   http: endpoint,
   onEvent: callback,

@@ -3,7 +3,7 @@ import type { MembershipTiming } from '@holdfast/membership'
 import type { Incarnation, NodeName } from '@holdfast/primitives'
 import type { ClientLimits } from '@holdfast/session/internal'
 import type { Store } from '@holdfast/store'
-import type { PeerIdentity, Transport } from '@holdfast/transport'
+import type { TransportOption } from '@holdfast/transport'
 import type { GatewayLimits } from '../gateway/gateway.ts'
 import type { NodeLimits } from '../machine/index.ts'
 import type { NodeEvent } from './events.ts'
@@ -115,7 +115,7 @@ export interface NodeCredentials {
   readonly sparePeerToken?: string
   /**
    * The path of a JSON file with users, their tokens and their rights. The node reads it again when it changes. The client
-   * token and `node.connect()` keep all rights. Not possible with `transport`. Default: none.
+   * token and `node.connect()` keep all rights. Default: none.
    */
   readonly accessFile?: string
   /** The certificates, in PEM form. Required beyond loopback; with a store, only for remote clients. */
@@ -148,9 +148,11 @@ export interface NodeOptions extends NodeEntryOptions, NodeStoreOptions, NodeCre
   /** Limits of the sessions that `connect()` opens. */
   readonly clientLimits?: Partial<ClientLimits>
   /**
-   * Creates the transport for each incarnation of this node. Default: WebSocket and framed TCP on one port.
+   * A custom transport. Give a module: with a function, `embed` runs its node without a thread. Peers prove
+   * `peerToken` or their key in the store; with neither, the transport must keep strangers out. Default: WebSocket
+   * and framed TCP on one port.
    */
-  readonly transport?: (identity: PeerIdentity) => Transport
+  readonly transport?: TransportOption
   /**
    * Node fencing (STONITH): stops another node for certain, for example by cutting its power, and resolves
    * with what was stopped.

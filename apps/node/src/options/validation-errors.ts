@@ -28,7 +28,7 @@ export function validationErrors(
 
 /** A value for a message, unless it may be a secret. */
 function shown(name: string, value: unknown): string {
-  if (/token|^(store|tls|tls\.\w+|key)$/i.test(name)) return 'the value'
+  if (/token|^(transportOptions|store|tls|tls\.\w+|key)$/i.test(name)) return 'the value'
   if (typeof value === 'string') return JSON.stringify(value.slice(0, SHOWN_MAX))
   if (Array.isArray(value)) return 'a list'
   if (typeof value === 'object' && value !== null) return 'an object'

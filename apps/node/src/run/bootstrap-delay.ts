@@ -33,7 +33,7 @@ export async function bootstrapDelayMs(options: NodeOptions): Promise<Millis> {
   return (Math.max(promiseMs, ORDERED_PROMISE_MAX) * (1 + rho)) / (1 - rho)
 }
 
-/** True when other nodes can join this one. A custom transport authenticates them itself. */
+/** True when other nodes can join this one. A custom transport may authenticate them itself. */
 export function admitsPeers({ peerToken, sparePeerToken, transport }: NodeOptions): boolean {
   return (peerToken ?? sparePeerToken ?? transport) !== undefined
 }

@@ -22,6 +22,7 @@ import { checkOptions, checkTls } from '../options/check-options.ts'
 import { assertNoBlockLimit, messageOf, NodeError } from '../options/errors.ts'
 import { connectOptions, leaveOptions, OF_TLS } from '../options/option-names.ts'
 import type { NodeOptions, NodeTls, StoreNodeOptions } from '../options/options.ts'
+import { withTransport } from '../options/transport-option.ts'
 import type { Access } from '../rights/access.ts'
 import { hostLimits } from './host-limits.ts'
 import type { RunningIncarnation, StartEnd } from './incarnation.ts'
@@ -100,7 +101,7 @@ export async function createDaemonNode(
   defaults: DaemonDefaults = embedDefaults(given),
 ): Promise<DaemonNode> {
   checkNodeVersion(process.versions.node)
-  const options = withName(given)
+  const options = withTransport(withName(given))
   checkOptions(options)
   if (options.exclusiveName === true && given.name === undefined) {
     throw new NodeError('exclusiveName: needs a name', { code: 'bad-options' })

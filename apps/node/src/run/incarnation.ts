@@ -102,7 +102,7 @@ export class RunningIncarnation {
     this.dispatcher = createSessionDispatcher((input) => this.put(input), this.#answerNow)
     this.#gateway = createGateway({
       dispatcher: this.dispatcher,
-      frameBytesMax: Math.min(transport.limits.frameBytesMax, SHARED_FRAME_BYTES),
+      frameBytesMax: SHARED_FRAME_BYTES,
       limits: { ...GATEWAY_LIMITS, allUnreadMax: memoryForUnread(), ...options.limits },
       onTurnedAway: (client, reason) =>
         this.#notify({ kind: 'client-turned-away', client, reason }),

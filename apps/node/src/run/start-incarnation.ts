@@ -10,6 +10,7 @@ import { RunningIncarnation } from './incarnation.ts'
 import { StoreTransport } from './store-mode.ts'
 import {
   defaultTransport,
+  givenTransport,
   type IncarnationOptions,
   listen,
   publishToken,
@@ -23,7 +24,7 @@ export async function startIncarnation(
   const incarnation = randomBytes(8).toString('hex')
   const cluster = options.cluster ?? 'holdfast'
   const identity: PeerIdentity = { cluster, node: options.name, incarnation, role: 'peer' }
-  const transport = options.transport?.(identity) ?? webSockets(options, identity)
+  const transport = await transportOf(options, identity)
   const limits = hostLimits(options)
   const early = new EarlyChannels(limits.channelsMax)
   transport.onChannel((channel) => early.add(channel))
@@ -64,8 +65,12 @@ export async function startIncarnation(
   }
 }
 
-function webSockets(options: IncarnationOptions, identity: PeerIdentity): Transport {
-  const { register } = options
+async function transportOf(
+  options: IncarnationOptions,
+  identity: PeerIdentity,
+): Promise<Transport> {
+  const { register, transport } = options
+  if (transport !== undefined) return await givenTransport(transport, options, identity)
   return register === undefined
     ? defaultTransport(options, identity)
     : new StoreTransport(options, register, identity)

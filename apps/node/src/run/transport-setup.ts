@@ -2,9 +2,18 @@
  * Sets up the transport through which peers and clients reach an incarnation, and publishes the client token.
  */
 import type { HostRegister } from '@holdfast/store/register'
-import { type PeerIdentity, type Transport, TransportError } from '@holdfast/transport'
+import {
+  type PeerIdentity,
+  type Transport,
+  TransportError,
+  type TransportOption,
+} from '@holdfast/transport'
 import type { RenewableTransport } from '@holdfast/transport/internal'
-import { socketTransport } from '@holdfast/transport/internal/sockets'
+import {
+  customTransport,
+  loadTransport,
+  socketTransport,
+} from '@holdfast/transport/internal/sockets'
 import type { SocketTransportOptions } from '@holdfast/transport/socket-options'
 import { tcpProtocol } from '@holdfast/transport-tcp/internal'
 import { loopbackPort, publishLoopbackToken } from '@holdfast/transport-ws/internal'
@@ -31,6 +40,26 @@ export function defaultTransport(options: IncarnationOptions, identity: PeerIden
   const { peers = [] } = options
   const isPlain = peers.length > 0 && !peers.some(({ address }) => /^ws/i.test(address))
   return bothProtocols(transportOptions(options, identity), isPlain)
+}
+
+/** Rejects with `NodeError`: `bad-options`, `listen-failed`. */
+export async function givenTransport(
+  given: TransportOption,
+  options: IncarnationOptions,
+  identity: PeerIdentity,
+): Promise<Transport> {
+  const { tokens, ...others } = transportOptions(options, identity)
+  const { peer: _random, ...withoutPeer } = tokens
+  try {
+    return await customTransport(await loadTransport(given), {
+      ...others,
+      tokens: options.peerToken === undefined ? withoutPeer : tokens,
+      peerKeys: options.register?.peerKeys,
+    })
+  } catch (cause) {
+    const code = TransportError.is(cause) ? 'listen-failed' : 'bad-options'
+    throw new NodeError(messageOf(cause), { code, cause })
+  }
 }
 
 /** Serves WebSocket and framed TCP on one port. `isPlain` selects the scheme of the reported address. */
@@ -97,9 +126,11 @@ export async function publishToken(
   address: string,
   incarnation: string,
 ): Promise<() => Promise<void>> {
-  const { transport, socketPath, clientToken, onEvent } = options
+  const { transport, socketPath, advertise = address, clientToken, onEvent } = options
   const withdrawals: (() => Promise<void>)[] = []
-  for (const endpoint of transport === undefined ? [loopbackPort(address), socketPath] : []) {
+  for (const endpoint of transport === undefined
+    ? [loopbackPort(address), socketPath]
+    : [advertise]) {
     try {
       if (endpoint !== undefined)
         withdrawals.push(await publishLoopbackToken(endpoint, clientToken))
@@ -108,7 +139,7 @@ export async function publishToken(
       onEvent?.({ kind: 'token-not-published', reason: messageOf(error) })
     }
   }
-  const withdrawNode = await publishLocalNode(options, address, incarnation)
+  const withdrawNode = transport ? undefined : await publishLocalNode(options, address, incarnation)
   if (withdrawNode !== undefined) withdrawals.push(withdrawNode)
   return async () => void (await Promise.all(withdrawals.map((withdraw) => withdraw())))
 }

@@ -14,6 +14,7 @@ import { messageOf, NodeError } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
 import { connectOptions, leaveOptions, OF_TLS } from '../options/option-names.ts'
 import type { NodeOptions, NodeTls, StoreNodeOptions } from '../options/options.ts'
+import { withTransport } from '../options/transport-option.ts'
 import type { LocalConnectOptions, LocalNode } from '../run/create-node.ts'
 import type { StartEnd } from '../run/incarnation.ts'
 import { fromCloneable } from './cloneable.ts'
@@ -31,9 +32,10 @@ type Options = NodeOptions | StoreNodeOptions
  * Starts a node in a worker thread. Resolves with the reason if no thread can serve; no node has run then.
  * Rejects as `createNode` does.
  */
-export async function startThreadedNode(given: Options): Promise<LocalNode | string> {
+export async function startThreadedNode(typed: Options): Promise<LocalNode | string> {
+  const given = withTransport(typed)
   const { store, fence, onEvent, ...options } = given
-  if (given.transport !== undefined) return 'it has a custom transport'
+  if (typeof given.transport === 'function') return 'its transport is a function, and no module'
   const { check, read, swap, close } = Object(store)
   const callbacks = [fence, onEvent].filter((one) => one !== undefined)
   const ofStore = store === undefined ? [] : [check, read, swap, close]

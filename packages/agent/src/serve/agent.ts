@@ -43,7 +43,7 @@ const FULL: EndCause = {
 }
 
 const OF_AGENT = optionNames(
-  'addresses requireToken mayBlockMsMax cluster token tls clock sessionTimeoutMs',
+  'addresses requireToken mayBlockMsMax cluster token tls transport clock sessionTimeoutMs',
 )
 
 const isCloseOptions = isShape<AgentCloseOptions>(

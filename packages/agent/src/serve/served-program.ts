@@ -28,7 +28,7 @@ import { makeCall } from './session-call.ts'
 
 /** How an agent reaches the nodes. */
 export interface AgentOptions
-  extends Pick<ConnectOptions, 'cluster' | 'token' | 'tls' | 'sessionTimeoutMs'>,
+  extends Pick<ConnectOptions, 'cluster' | 'token' | 'tls' | 'transport' | 'sessionTimeoutMs'>,
     Pick<ClusterOptions, 'clock'> {
   /** As for `connect`. */
   readonly addresses: readonly string[]

@@ -1,6 +1,7 @@
 /** The options of `connect`, and their validation. */
 import type { Millis } from '@holdfast/primitives'
 import { type Check, isShape, isWord, option, secret, worded } from '@holdfast/primitives/internal'
+import { isTransportOption } from '@holdfast/transport/internal/sockets'
 import { isSignal } from '../base/check-options.ts'
 import type { DialOptions } from '../connection/dial.ts'
 import type { TokenSource } from '../connection/fresh-token.ts'
@@ -54,6 +55,7 @@ export const isConnectOptions: Check<ConnectOptions> = isShape<ConnectOptions>(
   {
     cluster: option.text,
     token: secret(isTokenSource),
+    transport: isTransportOption,
     order: isWord<NonNullable<ConnectOptions['order']>>({ given: true, random: true }),
     tls: secret(
       isShape<NonNullable<ConnectOptions['tls']>>(

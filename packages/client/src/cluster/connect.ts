@@ -1,6 +1,8 @@
 import { type ClientLimits, clientLimits, type SessionPort } from '@holdfast/session/internal'
+import { resolveTransport } from '@holdfast/transport/internal/sockets'
 import { withCallerStack } from '../base/caller-stack.ts'
 import { checkedOptions } from '../base/check-options.ts'
+import { warnOfFallback } from '../base/fallback-warning.ts'
 import { isAddress, readAddresses } from '../connection/addresses.ts'
 import {
   createPortOpener,
@@ -113,8 +115,22 @@ function readArguments(
   const [options = {}] = [hasOnlyOptions ? first : second]
   const given = { ...checkedOptions(isConnectOptions, options, whose), ...Object(options)[TUNING] }
   const hasList = first !== undefined && !hasOnlyOptions
-  return { list: hasList ? listOf(first as string) : undefined, given }
+  return { list: hasList ? listOf(first as string, given) : undefined, given: withTransport(given) }
 }
+
+/** Finds the module now, because the working directory may change. */
+function withTransport(given: ConnectOptions): ConnectOptions {
+  const { transport, tls, mayBlockMs = 0 } = given
+  if (transport === undefined) return given
+  if (tls !== undefined)
+    throw new TypeError('tls: a custom transport encrypts by itself; leave one out')
+  if (typeof transport === 'function' && mayBlockMs > 0)
+    throw new TypeError(`mayBlockMs: ${NEEDS_MODULE}`)
+  return { ...given, transport: resolveTransport(transport) }
+}
+
+const NEEDS_MODULE =
+  'a thread cannot call the function `transport`: give a module, or mayBlockMs: 0'
 
 async function openWithSettings<Result>(
   { list, given }: Target,
@@ -122,13 +138,16 @@ async function openWithSettings<Result>(
 ): Promise<Result> {
   if (list) return await withEnvironmentToken(list, given, (options) => open(list, options))
   const { address, options } = await withSettings(given)
-  return await open(listOf(address), options)
+  return await open(listOf(address, options), options)
 }
 
 /** Warns about an invalid address among valid ones, which would otherwise go unnoticed until a failover. */
-function listOf(addresses: string | readonly string[]): readonly string[] {
-  const list = readAddresses(addresses)
-  const wrong = list.findIndex((one) => !isAddress(one))
+function listOf(
+  addresses: string | readonly string[],
+  { transport }: ConnectOptions,
+): readonly string[] {
+  const list = readAddresses(addresses, transport !== undefined)
+  const wrong = transport === undefined ? list.findIndex((one) => !isAddress(one)) : -1
   // An invalid address may contain a password, so the warning gives only its position.
   if (wrong >= 0 && list.some(isAddress))
     warnOfSettings(`entry ${wrong + 1} of the list is no address, and is not dialled: fix it`)
@@ -184,7 +203,15 @@ export async function connectOnBehalf(
   addresses: readonly string[],
   given: Pick<
     TunedOptions,
-    'cluster' | 'token' | 'tls' | 'clock' | 'name' | 'signal' | 'sessionTimeoutMs' | 'mayBlockMs'
+    | 'cluster'
+    | 'token'
+    | 'tls'
+    | 'transport'
+    | 'clock'
+    | 'name'
+    | 'signal'
+    | 'sessionTimeoutMs'
+    | 'mayBlockMs'
   >,
   wrap: (port: SessionPort) => SessionPort,
 ): Promise<Sessions> {
@@ -220,7 +247,14 @@ function clusterOptionsOf(
   dial: Dial = withClusterWatch(dialForThread, list, options),
 ): ClusterOptions {
   const { cluster, token, order, tls, patienceMs, outliveMs, sessionTimeoutMs, ...others } = options
-  const { signal, mayBlockMs = Infinity, follow = true, direct, ...clusterOptions } = others
+  const {
+    signal,
+    mayBlockMs = Infinity,
+    follow = true,
+    direct,
+    transport,
+    ...clusterOptions
+  } = others
   const limits = limitsOf(options)
   const follows = follow && list.length === 1 && !memberSourceOf(options)
   const discovery = follows && createOtherNodes(list[0] ?? '', options)
@@ -228,8 +262,11 @@ function clusterOptionsOf(
   const openPort = withNoNodeWarning(createPortOpener(list, options, reporting))
   const following = discovery && { others: discovery }
   const tokens = discovery ? discovery.tokens : undefined
-  const blocking = mayBlockMs > 0 && {
-    keepalive: new ThreadKeepalive({ mayBlockMs, given: list, tokens }),
-  }
+  const hasThread = typeof transport !== 'function'
+  if (mayBlockMs > 0 && !hasThread) warnOfFallback('thread', NEEDS_MODULE)
+  const blocking = mayBlockMs > 0 &&
+    hasThread && {
+      keepalive: new ThreadKeepalive({ mayBlockMs, given: list, tokens }),
+    }
   return { portsMax: list.length, ...following, ...blocking, ...clusterOptions, limits, openPort }
 }

@@ -39,14 +39,16 @@ export async function withEnvironmentToken<Result>(
 /** Why the token is not for these nodes. `undefined` when the environment names no others. */
 function otherPurpose(
   addresses: readonly string[],
-  { cluster = 'holdfast' }: ConnectOptions,
+  { cluster = 'holdfast', transport }: ConnectOptions,
   { HOLDFAST_ADDRESS: list, HOLDFAST_CLUSTER: named }: Variables,
 ): string | undefined {
   if (named !== undefined && readPlain(named) !== cluster)
     return `HOLDFAST_CLUSTER names another cluster than "${cluster}"`
   if (list === undefined) return undefined
-  const meant = readAddresses(list).filter(isAddress).map(endpointOf)
-  const unlisted = addresses.filter(isAddress).find((one) => !meant.includes(endpointOf(one)))
+  const isCustom = transport !== undefined
+  const [isValid, keyOf] = isCustom ? [Boolean, String] : [isAddress, endpointOf]
+  const meant = readAddresses(list, isCustom).filter(isValid).map(keyOf)
+  const unlisted = addresses.filter(isValid).find((one) => !meant.includes(keyOf(one)))
   return unlisted && `HOLDFAST_ADDRESS does not name ${unlisted}`
 }
 

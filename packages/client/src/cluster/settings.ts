@@ -1,5 +1,6 @@
 import { readClientSettings, tokenSourceOf } from '@holdfast/driver/internal'
 import { visible } from '@holdfast/primitives/internal'
+import { resolveTransport } from '@holdfast/transport/internal/sockets'
 import type { ConnectOptions } from './connect-options.ts'
 
 export function warnOfSettings(sentence: string): void {
@@ -23,6 +24,7 @@ export async function withSettings(
   const { ca, caFile, ...settings } = await readClientSettings(environment, {
     warn: warnOfSettings,
   })
+  const transport = options.transport ?? settings.transport
   const token = own ?? tokenSourceOf(settings)
   return {
     address: settings.address,
@@ -30,6 +32,7 @@ export async function withSettings(
       ...options,
       cluster: settings.cluster,
       ...(token !== undefined && { token }),
+      ...(transport && { transport: resolveTransport(transport) }),
       ...(!hasOwnCa && ca && caFile && { tls: { ...tls, ca, caFile } }),
     },
   }

@@ -10,14 +10,19 @@ const PORT = 7_400
  * Normalizes addresses, given as an array or as one string separated by commas or spaces: `localhost`,
  * `n1:7401`, `[::1]:7400`, `wss://gateway.example.org/locks`, `tls://n1`, `unix:/run/holdfast.sock`. An
  * address without a scheme gets `ws` on this machine and `wss` elsewhere, and port 7400 if it has none. A
- * socket path may contain spaces, also as `%20`. Invalid entries are returned unchanged.
+ * socket path may contain spaces, also as `%20`. Invalid entries are returned unchanged, and so are
+ * those of a custom transport.
  */
-export function readAddresses(given: string | readonly string[]): readonly string[] {
+export function readAddresses(
+  given: string | readonly string[],
+  isCustom = false,
+): readonly string[] {
   const typed = typeof given === 'string' ? split(given) : given
   if (!Array.isArray(typed) || !typed.every((one) => typeof one === 'string')) {
     throw new TypeError('addresses are a text such as "localhost:7400", or a list of such texts')
   }
   const entries = typed.map((one) => one.trim()).filter((one) => one !== '')
+  if (isCustom) return entries
   const isElsewhere = (address: string): boolean => isAddress(address) && !isLocalAddress(address)
   // In `n1:7400,7401` the number may be a port of n1 or of this machine.
   const isStrayPort = (entry: string, at: number): boolean =>

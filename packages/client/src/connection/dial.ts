@@ -2,11 +2,16 @@
 
 import { randomBytes, randomInt } from 'node:crypto'
 import type { Millis } from '@holdfast/primitives'
-import { isNodeName, optionNames, plainOptions } from '@holdfast/primitives/internal'
+import { isNodeName, messageOf, optionNames, plainOptions } from '@holdfast/primitives/internal'
 import type { SessionPort } from '@holdfast/session/internal'
-import { TransportError } from '@holdfast/transport'
+import { type Transport, TransportError, type TransportOption } from '@holdfast/transport'
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
-import { ownProcessName } from '@holdfast/transport/internal/sockets'
+import {
+  customTransport,
+  loadTransport,
+  ownProcessName,
+} from '@holdfast/transport/internal/sockets'
+import type { SocketTransportOptions } from '@holdfast/transport/socket-options'
 import { delay, performance } from '@holdfast/transport/timers'
 import { tcpTransport } from '@holdfast/transport-tcp'
 import { webSocketTransport } from '@holdfast/transport-ws'
@@ -33,6 +38,11 @@ export interface DialOptions {
    * rotated.
    */
   readonly token?: TokenSource
+  /**
+   * The cluster's custom transport. Addresses then have its form. Give a module: a function cannot run in the
+   * keepalive thread, so a blocked event loop then counts as a pause. Default: WebSocket or framed TCP.
+   */
+  readonly transport?: TransportOption
   /** The order in which several addresses are tried: as given, or shuffled. Default `given`. */
   readonly order?: 'given' | 'random'
   /**
@@ -68,7 +78,7 @@ export const OUTLIVE_MS = 10_000
  */
 const OUTLIVE_MS_MIN = 100
 
-const OF_DIAL = optionNames('cluster token order patienceMs outliveMs', {
+const OF_DIAL = optionNames('cluster token transport order patienceMs outliveMs', {
   tls: optionNames('cert key ca caFile hidesToken'),
 })
 
@@ -263,12 +273,12 @@ export function withReports(dial: Dial, onReport: (report: DialReport) => void):
 
 /** Makes the dial refuse while two clusters answer. All connections of a program must use the one result. */
 export function withClusterWatch(dial: Dial, given: readonly string[], options: DialOptions): Dial {
-  const { token: source, cluster = 'holdfast', tls } = plainOptions(options, OF_DIAL)
+  const { token: source, cluster = 'holdfast', tls, transport } = plainOptions(options, OF_DIAL)
   // A store lists the members of one cluster, and their addresses do not last.
   const watch = new ClusterWatch(memberSourceOf(options) ? [] : given, async (address, signal) => {
     const token = typeof source === 'function' ? await freshToken(source, signal) : source
     const dialing = { cluster, token, tokens: new Map(), ...(tls && { tls: withFreshCa(tls) }) }
-    return await dialOne(address, dialing, signal)
+    return await dialOne(address, { ...dialing, ...(transport && { transport }) }, signal)
   })
   return async (addresses, dialing, signal) => {
     const { port, at } = await dial(addresses, dialing, signal)
@@ -281,13 +291,14 @@ async function dialOne(
   dialing: Dialing,
   signal: AbortSignal | undefined,
 ): Promise<SessionPort | ConnectAttempt> {
-  const { cluster, token: forAll, tokens, tls, outliveMs } = dialing
-  const wrong = validationErrorOf(address, cluster)
-  if (wrong !== undefined) return finalFailure(address, wrong)
+  const { cluster, token: forAll, tokens, outliveMs } = dialing
+  const isCustom = dialing.transport !== undefined
+  const create = await creatorOf(address, dialing).catch(messageOf)
+  if (typeof create === 'string') return finalFailure(address, create)
   const pair = dialing.members?.find((one) => one.address === address)?.pair
-  const token =
-    forAll?.trim() ?? pair?.token ?? tokens.get(address) ?? (await readLoopbackToken(address))
-  if (token === undefined) return noToken(address)
+  const known = forAll?.trim() ?? pair?.token ?? tokens.get(address)
+  const token = known ?? (await readLoopbackToken(address, isCustom))
+  if (token === undefined) return noToken(address, isCustom)
   if (!/^[\x21-\x7e]{16,}$/.test(token)) {
     return finalFailure(
       address,
@@ -295,26 +306,41 @@ async function dialOne(
     )
   }
   const incarnation = randomBytes(8).toString('hex')
-  const { name = `client-${incarnation}`, sentMs } = lifetimeOf(address, outliveMs)
-  const transport = (/^ws/i.test(address) ? webSocketTransport : tcpTransport)({
-    identity: { cluster, node: name, incarnation, role: 'client' },
-    tokens: token === pair?.token ? {} : { client: token },
-    ...(tls === undefined ? {} : { tls, hidesToken: tls.hidesToken }),
-    ...(pair && keyOptions(pair)),
-  })
+  const isLocal = !isCustom && isLocalAddress(address)
+  const { name = `client-${incarnation}`, sentMs } = lifetimeOf(isLocal, outliveMs)
+  let transport: Transport | undefined
   try {
-    const channel = await dialQueueOf(address).run(
-      () => transport.dial({ address }, { ...(signal && { signal }) }),
-      signal,
-    )
-    const mayBreak = !(channel.isDirect === true && isLocalAddress(address))
+    const channel = await dialQueueOf(address).run(async () => {
+      transport = await create({
+        identity: { cluster, node: name, incarnation, role: 'client' },
+        tokens: token === pair?.token ? {} : { client: token },
+        ...(pair && keyOptions(pair)),
+      })
+      return await transport.dial({ address }, { ...(signal && { signal }) })
+    }, signal)
+    const mayBreak = !(channel.isDirect === true && isLocal)
     return { ...createChannelPort(channel, SHARED_FRAME_BYTES, sentMs), mayBreak, address }
   } catch (error) {
-    await transport.close()
+    await transport?.close()
     if (signal?.aborted === true) throw signal.reason
-    if (!TransportError.is(error)) throw error
-    return attemptOf(error, address, dialing)
+    if (TransportError.is(error)) return attemptOf(error, address, dialing)
+    if (!isCustom) throw error
+    // An adapter may pass on the errors of its library.
+    const mayPass = !(error instanceof TypeError)
+    return { address, code: 'failed', detail: `${address}: ${messageOf(error)}`, mayPass }
   }
+}
+
+type Create = (options: SocketTransportOptions) => Transport | Promise<Transport>
+
+/** Rejects if no attempt can succeed. */
+async function creatorOf(address: string, { cluster, tls, transport }: Dialing): Promise<Create> {
+  if (!isNodeName(cluster))
+    throw new TypeError('the name of a cluster has 1 to 64 characters of a-z A-Z 0-9 . _ -')
+  if (transport !== undefined) return customTransport.bind(null, await loadTransport(transport))
+  if (!isAddress(address)) throw new TypeError(`${address}: ${formOf(address)}`)
+  const create = /^ws/i.test(address) ? webSocketTransport : tcpTransport
+  return (options) => create({ ...(tls && { tls, hidesToken: tls.hidesToken }), ...options })
 }
 
 interface Lifetime {
@@ -324,10 +350,10 @@ interface Lifetime {
   readonly sentMs: Millis
 }
 
-function lifetimeOf(address: string, outliveMs: Millis = 0): Lifetime {
+function lifetimeOf(isLocal: boolean, outliveMs: Millis = 0): Lifetime {
   // Infinity cannot be sent.
   if (outliveMs >= OUTLIVE_MS_MIN) return { sentMs: Math.min(outliveMs, Number.MAX_SAFE_INTEGER) }
-  return { name: isLocalAddress(address) ? ownProcessName() : undefined, sentMs: OUTLIVE_MS }
+  return { name: isLocal ? ownProcessName() : undefined, sentMs: OUTLIVE_MS }
 }
 
 function attemptOf(error: TransportError, address: string, dialing: Dialing): ConnectAttempt {
@@ -363,15 +389,18 @@ function mayPass({ code, cause, message }: TransportError): boolean {
   return !FINAL_ERRORS.some((sign) => sign.test(failure))
 }
 
-function validationErrorOf(address: string, cluster: string): string | undefined {
-  if (!isNodeName(cluster))
-    return 'the name of a cluster has 1 to 64 characters of a-z A-Z 0-9 . _ -'
-  if (isAddress(address)) return undefined
-  const isPath = address.startsWith('unix:')
-  return `${address}: an address looks like ${isPath ? 'unix:/run/holdfast.sock, with a path of at most 103 bytes' : 'ws://127.0.0.1:7400'}`
+function formOf(address: string): string {
+  if (address.startsWith('unix:'))
+    return 'an address looks like unix:/run/holdfast.sock, with a path of at most 103 bytes'
+  const isForeign = /^(?!wss?:|tcp:|tls:)\w+:\/\//.test(address)
+  return `an address looks like ws://127.0.0.1:7400${isForeign ? ', unless you give its transport' : ''}`
 }
 
-function noToken(address: string): ConnectAttempt {
+function noToken(address: string, isCustom: boolean): ConnectAttempt {
+  if (isCustom) {
+    const detail = `${address}: no node of this user runs there on this machine: give its token`
+    return { address, code: 'failed', detail, mayPass: true }
+  }
   const here = `no node of this user runs there: ${START}. For the node of another user, give its token (the command has --token-file): it is in the file client-token of its data folder`
   const detail = `${address}: ${isLocalAddress(address) ? here : 'a node on another machine wants a token'}`
   return { address, code: 'failed', detail, mayPass: isLocalAddress(address) }

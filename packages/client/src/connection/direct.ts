@@ -26,7 +26,8 @@ export function createBranchDial(
   dial: Dial,
 ): DialBranch {
   return async (node, status, signal) => {
-    const address = directAddress(given, status, node, follows)
+    const find = options.transport === undefined ? directAddress : customAddress
+    const address = find(given, status, node, follows)
     if (address === undefined) throw new Error(`the program has no direct address of ${node}`)
     const openPort = createPortOpener([address], { ...options, patienceMs: 0 }, dial)
     const port = await openPort(signal)
@@ -35,6 +36,18 @@ export function createBranchDial(
     port.close(reason)
     throw new Error(reason)
   }
+}
+
+/** Only the adapter knows what its addresses mean, so they are compared as texts. */
+function customAddress(
+  given: readonly string[],
+  { members }: NodeStatus,
+  node: NodeName,
+  follows: boolean,
+): string | undefined {
+  const target = members.find((one) => one.node === node)?.address ?? ''
+  const mayFollow = follows && members.some(({ address }) => given.includes(address))
+  return target !== '' && (mayFollow || given.includes(target)) ? target : undefined
 }
 
 function directAddress(

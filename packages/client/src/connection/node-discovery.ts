@@ -44,11 +44,12 @@ export function createOtherNodes(given: string, options: DialOptions): Discovery
   let lastStatus: NodeStatus | undefined
   let hasWarned = false
   let hasLocks = false
-  const byPort: OthersIn = (status, known) => otherAddresses(given, status, known)
-  const othersIn = given.startsWith('unix:') ? behindSocket(given, () => isDirect) : byPort
+  const isCustom = options.transport !== undefined
+  const othersIn = isCustom ? announced(given) : bySockets(given, () => isDirect)
   const usable = (): string[] => [...tokens.keys()].filter((one) => hasAnswered.get(one) !== false)
   const note = async (address: string): Promise<void> => {
-    const token = options.token ?? (await readLoopbackToken(address).catch(() => undefined))
+    const token =
+      options.token ?? (await readLoopbackToken(address, isCustom).catch(() => undefined))
     if (token !== undefined) tokens.set(address, typeof token === 'string' ? token : '')
   }
   const keepOnly = (chosen: readonly string[]): void => {
@@ -57,7 +58,8 @@ export function createOtherNodes(given: string, options: DialOptions): Discovery
   }
   const warnIfAlone = (): void => {
     if (hasWarned || !hasLocks || usable().length > 0) return
-    if (!lastStatus || !isOneOfSeveral(given, lastStatus)) return
+    if (!lastStatus || lastStatus.members.length < 2) return
+    if (!isCustom && !isOneOfSeveral(given, lastStatus)) return
     hasWarned = true
     process.emitWarning(noFailoverWarning(lastStatus.node), 'HoldfastOneNodeWarning')
   }
@@ -92,6 +94,15 @@ export function createOtherNodes(given: string, options: DialOptions): Discovery
 
 type OthersIn = (status: NodeStatus, known: readonly string[]) => readonly string[]
 
+function announced(given: string): OthersIn {
+  return ({ members }) => members.map(({ address }) => address).filter((one) => one !== given)
+}
+
+function bySockets(given: string, isDirect: () => boolean): OthersIn {
+  if (given.startsWith('unix:')) return behindSocket(given, isDirect)
+  return (status, known) => otherAddresses(given, status, known)
+}
+
 /**
  * No member announces its socket. So the program learns the nodes that it would learn at the port of that node, if the socket
  * leads there directly. In another container or behind a relay, the same ports on loopback belong to other processes.
@@ -113,7 +124,6 @@ function behindSocket(given: string, isDirect: () => boolean): OthersIn {
  * failover goes through the balancer.
  */
 function isOneOfSeveral(given: string, status: NodeStatus): boolean {
-  if (status.members.length < 2) return false
   if (given.startsWith('unix:')) return true
   const own = new URL(given)
   return addressesFor(own, status).some((url) => isSameEndpoint(url, own))

@@ -35,6 +35,7 @@ import {
 } from '../model/view.ts'
 import { withTiming } from '../rules/agreed-timing.ts'
 import { leapAfter } from '../rules/era.ts'
+import { dataOf } from '../rules/member-data.ts'
 import { hasSessionTimeout, protocolFor, protocolsOf } from '../rules/protocol.ts'
 import { weightOf } from '../rules/state.ts'
 import { allHarmlessAt, isOutdated, predecessorsOverAt } from './dead-processes.ts'
@@ -256,6 +257,7 @@ function asMember(state: StoreState, id: NodeId, joined: Epoch): ViewMember {
     ...identity,
     votes: 0,
     weight: weightOf(options),
+    ...dataOf(state.life),
     speaks: protocolsOf(state).newest,
     leaving: false,
   }

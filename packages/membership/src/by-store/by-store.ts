@@ -23,6 +23,7 @@ import type { MembershipOptions } from '../model/options.ts'
 import { checkStoreTiming, storeTimingOf } from '../model/store-timing.ts'
 import { isMember, memberOf, type ProcessId, type View } from '../model/view.ts'
 import type { Agreement, HeartbeatPart } from '../rules/agreement.ts'
+import { withholdsView } from '../rules/departure.ts'
 import { reachesQuorum, review } from '../rules/proposal-batching.ts'
 import { commonState, startUnlessInvalid } from '../rules/start.ts'
 import { isSelfMember, isWitness } from '../rules/state.ts'
@@ -201,7 +202,8 @@ function heartbeatPart(state: StoreState, view: View): HeartbeatPart {
     serial,
     ...(seen !== undefined && { timeline: seen }),
     ...(confirmed && { confirmed: confirmed.id }),
-    ...(state.waits.activation !== undefined && { outstanding: grantsToGhosts(state, view) }),
+    ...(state.waits.activation !== undefined &&
+      !withholdsView(state) && { outstanding: grantsToGhosts(state, view) }),
     ...(!hasOwnStore(state) && { hasNoStore: true }),
     ...(behind && { lacked: behind.lacked }),
   }

@@ -16,6 +16,7 @@ import {
   type ViewVoter,
 } from '../model/view.ts'
 import { eraNow } from '../rules/era.ts'
+import { dataOf } from '../rules/member-data.ts'
 import { protocolFor } from '../rules/protocol.ts'
 import { newestAccepted } from './paxos/proposer.ts'
 import { successorOf } from './substitutes.ts'
@@ -99,7 +100,7 @@ function bootstrapView(state: VoterState, latest: ReadonlyMap<NodeName, Reply>):
     const weight = reply.introduction?.weight ?? 1
     const speaks = reply.introduction?.speaks ?? 1
     const member = { node, id, incarnation, joined: 1, address, votes, storageId, weight, speaks }
-    members.push({ ...member, leaving: false })
+    members.push({ ...member, ...dataOf(reply.introduction), leaving: false })
   }
   const { tieBreaker, votersMax } = state.options
   const { timing } = state

@@ -16,6 +16,7 @@ import {
   isAccepted,
   isAddress,
   isBallot,
+  isData,
   isEpoch,
   isId,
   isNonEmptyString,
@@ -74,6 +75,8 @@ const bodies: Shapes<MessageBody> = {
     {
       leading: isBallot,
       outstanding,
+      data: isData,
+      isHandingOver: isFlag,
       hasNoStore: isFlag,
       lacked: isSerial,
       serial: isSerial,
@@ -89,7 +92,11 @@ const bodies: Shapes<MessageBody> = {
   'pre-vote-granted': [{ ballot: isBallot }, {}],
   prepare: [{ ballot: isBallot }, { founding: isText(64) }],
   promise: [
-    { ballot: isBallot, outstanding, introduction: hasShape<Introduction>(introduction, {}) },
+    {
+      ballot: isBallot,
+      outstanding,
+      introduction: hasShape<Introduction>(introduction, { data: isData }),
+    },
     { accepted: isAccepted },
   ],
   propose: [{ ballot: isBallot, view: isView }, {}],
@@ -100,7 +107,10 @@ const bodies: Shapes<MessageBody> = {
   activate: [{ active: isEpoch }, {}],
   view: [{ view: isView, active: isEpoch }, {}],
   behind: [{}, {}],
-  join: [{ ...introduction, unheard: arePeers }, { formerEra: isEpoch }],
+  join: [
+    { ...introduction, unheard: arePeers },
+    { formerEra: isEpoch, data: isData },
+  ],
   'join-answer': [
     { outcome: isOneOf(['ask-leader', 'wait', 'duplicate', 'refused']), reason: isText(256) },
     { leader: hasShape<Destination>({ node: isNodeName, address: isAddress }, {}) },

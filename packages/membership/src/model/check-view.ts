@@ -15,6 +15,7 @@ import {
 import type { Ballot } from './ballot.ts'
 import {
   ADDRESS_LENGTH_MAX,
+  DATA_LENGTH_MAX,
   FORMER_VOTERS_MAX,
   FOUNDED_MAX,
   GHOSTS_MAX,
@@ -62,6 +63,7 @@ export const isNonEmptyString = (lengthMax: number): Check<string> =>
   refine(isText(lengthMax), (text: string) => text !== '')
 
 export const isEpoch: Check<number> = isUint(ROUND_MAX)
+export const isData: Check<string> = isText(DATA_LENGTH_MAX)
 export const isAddress: Check<string> = isText(ADDRESS_LENGTH_MAX)
 export const isVotes: Check<number> = isUint(VOTES_MAX)
 export const isWeight: Check<number> = isUint(WEIGHT_MAX)
@@ -84,7 +86,7 @@ const isMember = hasShape<ViewMember>(
     speaks: isProtocol,
     leaving: isFlag,
   },
-  { storageId: isId, drained: isFlag, since: isEpoch },
+  { storageId: isId, drained: isFlag, since: isEpoch, data: isData },
 )
 
 const isVoter = hasShape<ViewVoter>(

@@ -101,6 +101,13 @@ export type MembershipInput =
    * up its votes, if the others have a quorum without them.
    */
   | { readonly kind: 'leave'; readonly permanent?: boolean }
+  /**
+   * The caller begins to hand over all its work. No later view becomes active until `handed-over`, or until this process
+   * has stopped. After `withinMs` the process leaves by itself.
+   */
+  | { readonly kind: 'hand-over'; readonly withinMs: Millis }
+  /** Replaces this member's data in a later view. Ignored beyond 512 UTF-16 units. */
+  | { readonly kind: 'publish'; readonly data: string }
   /** All work is handed over. This process stops acting now, and then sends its final leave message. */
   | { readonly kind: 'handed-over' }
   /** With a store: the process is about to exit. It halts, and tells the members not to wait for it. */

@@ -12,6 +12,8 @@ export const NAMES_MAX = 512
 export const VOTES_MAX = 1000
 /** The largest share of the work of the layer above that a member may ask for. */
 export const WEIGHT_MAX = 10
+/** The length of a member's data, in UTF-16 units. */
+export const DATA_LENGTH_MAX = 512
 /** The number of notes in one proposal, and in one view. */
 export const NOTES_MAX = 128
 export const NOTE_LENGTH_MAX = 640

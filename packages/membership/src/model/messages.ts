@@ -48,6 +48,7 @@ export interface Introduction {
   readonly votes: number
   readonly weight: number
   readonly speaks: number
+  readonly data?: string
 }
 
 export type MessageBody =
@@ -67,6 +68,10 @@ export type MessageBody =
        * (ghosts).
        */
       readonly outstanding?: Outstanding
+      /** The sender's data, while its view has other data. */
+      readonly data?: string
+      /** True while the sender may withhold its acknowledgement of a view: see `departure.ts`. */
+      readonly isHandingOver?: boolean
       /** True while the sender's store requests fail, or its store lacks the latest write. */
       readonly hasNoStore?: boolean
       /**
@@ -134,6 +139,7 @@ export type MessageBody =
       readonly unheard: readonly NodeName[]
       /** As in the sender's record. The view that admits the sender has a higher `founded + epoch`. */
       readonly formerEra?: number
+      readonly data?: string
     }
   | {
       readonly kind: 'join-answer'

@@ -34,6 +34,8 @@ export interface MembershipOptions {
      * twice as much as a node with 1. Default 1.
      */
     readonly weight?: number
+    /** What the views say about this member, until the input `publish`. At most 512 UTF-16 units. */
+    readonly data?: string
   }
   /**
    * Present when a store decides the views instead of voters. The state machine then emits

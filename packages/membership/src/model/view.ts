@@ -22,6 +22,8 @@ export interface ViewMember {
   readonly storageId?: string
   /** The member's share of the work of the layer above, relative to the other members; 0 to 10. */
   readonly weight: number
+  /** What the member has published about itself. It is opaque to membership. */
+  readonly data?: string
   /** The newest version of the protocol that the member speaks. */
   readonly speaks: number
   /** True while the member hands over its work. It gets no new work. */

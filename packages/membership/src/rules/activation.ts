@@ -64,11 +64,14 @@ export function onFenced(
   tryActivate(state)
 }
 
-/** Members that have not installed the decided view within `installMs`. */
+/** Members that have not installed the decided view within `installMs`, unless a handover excuses them. */
 export function lateMembers(state: State): readonly ProcessId[] {
   const { activation } = state.waits
   if (activation === undefined) return []
   if (state.now - activation.since < state.timing.installMs) return []
   // A leader whose own disk is slow steps down instead: see `by-voters/disk-watch.ts`.
-  return missingMembers(state, activation).filter((member) => !isSameProcess(member, state.self))
+  return missingMembers(state, activation).filter(
+    (member) =>
+      !isSameProcess(member, state.self) && !state.evidence.reports.get(member.node)?.isHandingOver,
+  )
 }

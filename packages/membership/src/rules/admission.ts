@@ -6,6 +6,7 @@ import { votesOf } from '../model/quorum.ts'
 import { isMember, isVoterOf, memberOf, type ProcessId, type View } from '../model/view.ts'
 import { backoffMs } from './back-off.ts'
 import { sendView } from './catch-up.ts'
+import { dataOf } from './member-data.ts'
 import { protocolsOf } from './protocol.ts'
 import {
   destination,
@@ -64,6 +65,7 @@ function sendJoin(state: State, node: NodeName): void {
     votes: state.options.self.votes,
     weight: weightOf(state.options),
     speaks: protocolsOf(state).newest,
+    ...dataOf(state.life),
     unheard: unheard(state),
     formerEra: state.memory.formerEra ?? 0,
   })
@@ -130,6 +132,7 @@ export function onJoin(state: State, from: ProcessId, message: MessageOf<'join'>
     votes: message.votes,
     weight: message.weight,
     speaks: message.speaks,
+    data: message.data,
     storageId: message.storageId,
     address: message.address,
     unheard: message.epoch === view.epoch ? message.unheard : view.members.map(({ node }) => node),

@@ -18,6 +18,7 @@ export type TimerName =
   | 'fence'
   | 'join'
   | 'leave'
+  | 'hand-over'
   | 'lease'
   | 'disk'
   | 'register'

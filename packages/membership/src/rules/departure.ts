@@ -1,6 +1,7 @@
+import type { Millis } from '@holdfast/primitives'
 import type { MessageOf } from '../model/messages.ts'
 import { isMember, memberOf, type ProcessId } from '../model/view.ts'
-import { electorateOf, end, isSelfMember, type State, send } from './state.ts'
+import { electorateOf, end, epochOf, isSelfMember, type State, send } from './state.ts'
 
 /**
  * Starts a graceful leave, which has two steps. First a view marks this member as leaving, and it hands over
@@ -20,9 +21,42 @@ export function onLeave(state: State, permanent: boolean): void {
 }
 
 /**
+ * Begins a handover that nobody else takes part in, as that of `joinCluster`.
+ *
+ * Invariant: while this process may continue in a handover, no view after the one in which it began is active. Any such
+ * view might give away work that the caller is still finishing. So the process does not acknowledge them, and the barrier
+ * of `activation.ts` waits. A leader of 0.4.0 evicts it for that, and then waits for its lease as for any ghost's.
+ */
+export function onHandOver(state: State, withinMs: Millis): void {
+  if (state.life.handover !== undefined || state.life.hasSentFinalLeave) return
+  state.life.handover = { epoch: epochOf(state), until: state.now + withinMs }
+  state.timers.set('hand-over', state.now + withinMs)
+}
+
+export function onHandoverTimeout(state: State): void {
+  onLeave(state, false)
+  if (!state.life.ended) onHandedOver(state)
+}
+
+/** True while this process must not acknowledge the view that it has installed. */
+export function withholdsView(state: State): boolean {
+  const { handover, hasSentFinalLeave } = state.life
+  return handover !== undefined && !hasSentFinalLeave && epochOf(state) > handover.epoch
+}
+
+/** The excuse outlasts the handover by the time that an acknowledgement may take. */
+export function handoverPart({ life, now, timing }: State): { readonly isHandingOver?: true } {
+  const isExcused = life.handover !== undefined && now < life.handover.until + timing.installMs
+  return isExcused ? { isHandingOver: true } : {}
+}
+
+/**
  * The caller has handed over all work. From now on this process does not act, whatever the cluster answers.
  */
 export function onHandedOver(state: State): void {
+  const { handover, hasSentFinalLeave } = state.life
+  if (handover && !hasSentFinalLeave) state.life.handover = { ...handover, until: state.now }
+  state.timers.clear('hand-over')
   state.life.hasSentFinalLeave = true
   if (!isSelfMember(state)) {
     depart(state)

@@ -8,6 +8,8 @@
 import type { MessageBody, MessageOf } from '../model/messages.ts'
 import { isMember, type ProcessId } from '../model/view.ts'
 import { noteActive } from './active-epoch.ts'
+import { handoverPart } from './departure.ts'
+import { unpublishedData } from './member-data.ts'
 import { electorateOf, isSelfMember, peersOf, type State, send } from './state.ts'
 
 /** The lateness score rises when a process runs late. Above this score the process reports no suspects. */
@@ -22,6 +24,7 @@ export function sendHeartbeats(state: State): void {
   state.lease.sent(state.life.heartbeats, state.now)
   const { fields, alsoTo } = state.agreement.heartbeatPart(state, view)
   const suspects = state.condition.lateness > LATENESS_TO_REPORT_MAX ? [] : state.members.suspects()
+  const own = { ...unpublishedData(state, view), ...handoverPart(state) }
   const audience = [...peersOf(view, state.self.node), state.self.node, ...alsoTo]
   for (const node of new Set(audience)) {
     send(state, node, {
@@ -29,6 +32,7 @@ export function sendHeartbeats(state: State): void {
       sequence: state.life.heartbeats,
       active: state.activeEpoch,
       ...fields,
+      ...own,
       suspects,
       lateness: state.condition.lateness,
     })
@@ -37,12 +41,14 @@ export function sendHeartbeats(state: State): void {
 
 export function onHeartbeat(state: State, from: ProcessId, message: MessageOf<'heartbeat'>): void {
   // A process gets its own heartbeat as part of another input.
-  state.evidence.isRoutine = message.suspects.length === 0 && from.node !== state.self.node
+  const { suspects, data, isHandingOver } = message
+  state.evidence.isRoutine =
+    suspects.length === 0 && data === undefined && from.node !== state.self.node
   if (message.active <= message.epoch) noteActive(state, message.active)
   const { view } = state.memory
   if (view === undefined || message.epoch !== view.epoch) return
   if (isMember(view, from)) {
-    state.evidence.reports.set(from.node, { suspects: message.suspects, at: state.now })
+    state.evidence.reports.set(from.node, { suspects, at: state.now, data, isHandingOver })
   } else if (isSelfMember(state)) {
     send(state, from.node, { kind: 'heard' })
   }

@@ -23,6 +23,7 @@ import { isStillAsking } from './admission.ts'
 import { nextTiming } from './agreed-timing.ts'
 import { yieldsToRecovery } from './back-off.ts'
 import { foundedAfter } from './era.ts'
+import { dataOf, withNewData } from './member-data.ts'
 import { bringsNotes, isTimeForNotes, notesAfter } from './notes.ts'
 import { hasSessionTimeout, inNextProtocol, isUpgraded } from './protocol.ts'
 import type { State } from './state.ts'
@@ -122,7 +123,7 @@ function remaining(state: State, base: View, change: Change, reasons: string[]):
     const wantsToLeave =
       leaveRequest !== undefined && leaveRequest.incarnation === member.incarnation
     if (!wantsToLeave || member.leaving) {
-      stay.push(member)
+      stay.push(withNewData(state, member, reasons))
       continue
     }
     reasons.push(`${node} is leaving`)
@@ -190,6 +191,7 @@ function toMember(join: PendingJoin, id: number, epoch: number): ViewMember {
     votes,
     ...(storageId === undefined ? {} : { storageId }),
     weight,
+    ...dataOf(join),
     speaks,
     leaving: false,
   }

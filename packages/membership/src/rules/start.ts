@@ -2,7 +2,13 @@
 import { createTimerTable, type Instant } from '@holdfast/primitives'
 import type { DurableRecord } from '../model/durable-record.ts'
 import { initialTiming } from '../model/given-timing.ts'
-import { FOUNDED_MAX, VOTERS_DEFAULT, VOTERS_MAX, WEIGHT_MAX } from '../model/limits.ts'
+import {
+  DATA_LENGTH_MAX,
+  FOUNDED_MAX,
+  VOTERS_DEFAULT,
+  VOTERS_MAX,
+  WEIGHT_MAX,
+} from '../model/limits.ts'
 import type { MembershipOptions } from '../model/options.ts'
 import { checkTiming, type MembershipTiming } from '../model/timing.ts'
 import { processKey } from '../model/view.ts'
@@ -33,6 +39,12 @@ function checkNumbers(options: MembershipOptions): string[] {
   const { founded = 0, votersMax = VOTERS_DEFAULT } = options
   const ranges = [
     { what: 'the weight', value: weightOf(options), least: 0, most: WEIGHT_MAX },
+    {
+      what: 'the length of data',
+      value: options.self.data?.length ?? 0,
+      least: 0,
+      most: DATA_LENGTH_MAX,
+    },
     { what: 'founded', value: founded, least: 0, most: FOUNDED_MAX },
     { what: 'votersMax', value: votersMax, least: 1, most: VOTERS_MAX },
   ]
@@ -91,6 +103,8 @@ export function commonState(
       joined: undefined,
       heartbeats: 0,
       orders: new Map(),
+      data: options.self.data,
+      handover: undefined,
       leaving: undefined,
       hasSentFinalLeave: false,
       ended: false,

@@ -16,6 +16,10 @@ export interface Lifecycle {
   heartbeats: number
   /** Admin commands issued at this node and not yet answered, by number. */
   readonly orders: Map<number, string>
+  /** What this process wants the views to say about it. */
+  data: string | undefined
+  /** The epoch at which a handover began, and when it ends or has ended. */
+  handover: { readonly epoch: Epoch; readonly until: Instant } | undefined
   leaving: { readonly permanent: boolean } | undefined
   hasSentFinalLeave: boolean
   ended: boolean
@@ -85,6 +89,8 @@ export interface Evidence {
 export interface Report {
   readonly suspects: readonly NodeName[]
   readonly at: Instant
+  readonly data?: string | undefined
+  readonly isHandingOver?: boolean | undefined
 }
 
 /** What other processes have asked for the next view. Only a leader acts on it. */
@@ -106,6 +112,7 @@ export interface PendingJoin {
   readonly address: string
   readonly unheard: readonly NodeName[]
   readonly formerEra: number
+  readonly data?: string | undefined
   readonly askedAt: Instant
   readonly since: Instant
 }

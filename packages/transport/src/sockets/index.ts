@@ -3,6 +3,13 @@
  * token. An adapter adds a `SocketProtocol`.
  */
 
+export { customTransport } from '../custom/custom-transport.ts'
+export {
+  isTransportOption,
+  loadTransport,
+  type ResolvedTransport,
+  resolveTransport,
+} from '../custom/option.ts'
 export type { Admitted, Door, Verdict } from './acceptor.ts'
 export { type AdmissionLimits, admissionLimits } from './admission.ts'
 export { CLOSE_MS, createReading, placeOf, readAhead } from './channel-parts.ts'

@@ -4,6 +4,8 @@ import { createPortOpener } from '@holdfast/client'
 import { MEMBERS } from '@holdfast/client/internal'
 import type { FullRecord, StoreOperator, Suspect } from '@holdfast/node/internal/daemon'
 import { messageOf } from '@holdfast/primitives/internal'
+import type { TransportModule } from '@holdfast/transport'
+import { checkTransport } from '../../access/address.ts'
 import { onStore, operatorAt, withdrawKey } from '../../access/by-store.ts'
 import { confirm } from '../../io/confirm.ts'
 import { EXIT, ExitError, usageError } from '../../io/exit-code.ts'
@@ -22,6 +24,7 @@ export interface DeclareOptions {
   readonly store: string
   readonly cluster: string
   readonly ca: string | undefined
+  readonly transport?: TransportModule | undefined
   /** Names, each with or without its incarnation. None: all that the cluster waits for. */
   readonly names: readonly string[]
   readonly yes: boolean
@@ -29,6 +32,7 @@ export interface DeclareOptions {
 
 /** Resolves with the exit code. */
 export async function declareDead(options: DeclareOptions, terminal: Terminal): Promise<number> {
+  if (options.transport) await checkTransport({ transport: options.transport })
   const operator = await operatorAt(options.store, options.cluster)
   try {
     return await declareOn(operator, options, terminal)
@@ -39,7 +43,7 @@ export async function declareDead(options: DeclareOptions, terminal: Terminal): 
 
 async function declareOn(
   operator: StoreOperator,
-  { cluster, ca, names, yes }: DeclareOptions,
+  { cluster, ca, transport, names, yes }: DeclareOptions,
   terminal: Terminal,
 ): Promise<number> {
   const { record, timeline, isWritten, joiners } = await watchRecord(operator)
@@ -54,7 +58,7 @@ async function declareOn(
     return EXIT.ok
   }
   const others = [...members.filter(() => isWritten).map(({ pair }) => pair), ...joiners]
-  await refuseLiving(chosen, others, { cluster, ca })
+  await refuseLiving(chosen, others, { cluster, ca, transport })
   const dead = chosen.map(({ node, incarnation }) => ({ node, incarnation }))
   const plan = [
     `This declares dead, in the cluster ${cluster} on ${operator.store.description}:`,
@@ -124,7 +128,7 @@ function choose(
   throw usageError(`the cluster does not wait for ${JSON.stringify(wrong)}: it waits for ${list}`)
 }
 
-type Dialing = Pick<DeclareOptions, 'cluster' | 'ca'>
+type Dialing = Pick<DeclareOptions, 'cluster' | 'ca' | 'transport'>
 
 /** `others`: the credentials of later starts, which may listen at the address of a dead member. */
 async function refuseLiving(
@@ -153,13 +157,14 @@ const STRANGER = { token: 'the-token-of-nobody', sharedKey: 'the-key-of-nobody'.
 async function ask(
   address: string,
   pair: NonNullable<Suspect['pair']>,
-  { cluster, ca }: Dialing,
+  { cluster, ca, transport }: Dialing,
 ): Promise<'knows' | 'refuses' | 'silent'> {
   const members = { [MEMBERS]: async () => [{ node: '', address, pair }] }
   const open = createPortOpener([], {
     cluster,
     patienceMs: 0,
     ...(ca && { tls: { ca } }),
+    ...(transport && { transport }),
     ...members,
   })
   try {
@@ -167,6 +172,9 @@ async function ask(
     port.close('the member lives')
     return 'knows'
   } catch (error) {
+    // Without a dial, a living member would pass for a silent one.
+    if (/give its transport/.test(messageOf(error)))
+      throw usageError(`${address} is an address of a custom transport: give --transport`)
     if (/key of the dialer|clients are connected/.test(messageOf(error))) return 'knows'
     return /status 401|another process|SSL|certificate/.test(messageOf(error))
       ? 'refuses'

@@ -115,9 +115,10 @@ class SessionLink extends ProgramMemory implements KeepaliveLink {
     if (port?.dialing === undefined) return undefined
     const { tokens } = this.#settings
     // Signals and callbacks cannot be sent to a thread.
-    const { cluster, tls, outliveMs, members } = port.dialing
+    const { cluster, tls, outliveMs, members, transport } = port.dialing
     const given = members?.map(({ address }) => address) ?? this.#settings.given
-    if ([port.address, ...given].some((one) => /^(wss|tls):/i.test(one ?? ''))) shareCas()
+    const isTls = (one = ''): boolean => /^(wss|tls):/i.test(one)
+    if (transport !== undefined || [port.address, ...given].some(isTls)) shareCas()
     const token = port.newestToken?.() ?? port.dialing.token
     const dialing = defined<Dialing>({
       cluster,
@@ -125,6 +126,7 @@ class SessionLink extends ProgramMemory implements KeepaliveLink {
       tls,
       outliveMs,
       members,
+      transport,
       tokens: tokens ?? new Map(),
     })
     const [address, clusterId] = [port.address ?? '', port.clusterId?.()]

@@ -11,7 +11,9 @@ import { type Ballot, compareBallots } from '../../model/ballot.ts'
 import { isReplaced } from '../../model/cluster-precedence.ts'
 import type { MessageOf } from '../../model/messages.ts'
 import { isVoterOf, type ProcessId, type View } from '../../model/view.ts'
+import { withholdsView } from '../../rules/departure.ts'
 import { learn } from '../../rules/installation.ts'
+import { dataOf } from '../../rules/member-data.ts'
 import { protocolsOf } from '../../rules/protocol.ts'
 import { epochOf, isSelfMember, isVoter, isWitness, send, weightOf } from '../../rules/state.ts'
 import { noteLeader, stepDown } from '../leader-contact.ts'
@@ -61,6 +63,7 @@ function promise(state: VoterState, to: ProcessId, ballot: Ballot): void {
       votes: state.options.self.votes,
       weight: weightOf(state.options),
       speaks: protocolsOf(state).newest,
+      ...dataOf(state.life),
     },
   })
 }
@@ -128,7 +131,7 @@ export function onCommit(state: VoterState, from: ProcessId, message: MessageOf<
   learn(state, message.view)
   if (state.life.ended || message.view.epoch !== epochOf(state)) return
   if (message.ballot.node !== from.node) return
-  if (isSelfMember(state)) {
+  if (isSelfMember(state) && !withholdsView(state)) {
     sendWhenStored(state, from.node, { kind: 'installed', installed: message.view.epoch })
   }
   // A leader may decide a view in which it has no vote. It still sends the view, but does not lead any

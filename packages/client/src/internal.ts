@@ -3,6 +3,7 @@
  * @module
  */
 
+export { loadTransport } from '@holdfast/transport/internal/sockets'
 export type { SessionClock } from './base/guarded-clock.ts'
 export { createGuardedClock, systemClock } from './base/guarded-clock.ts'
 export { watchSignals } from './base/stop-signals.ts'

@@ -2,8 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
+import { setTimeout as delay } from 'node:timers/promises'
 import { joinCluster } from '@holdfast/join-cluster'
 import { sqlite } from '@holdfast/store-sqlite'
+import { createMemoryNetwork } from '@holdfast/transport/memory'
 import getPort from 'get-port'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { shareWork } from '../examples/shards.ts'
@@ -91,6 +93,69 @@ test('voters share the work without a store', async () => {
   await expect.poll(() => shardsOf('worker-0')).toEqual([])
 })
 
+test('each view has the data of its members, also after an eviction', async () => {
+  const network = createMemoryNetwork()
+  const store = sqlite(join(folder, 'data.db'))
+  const incarnations: string[] = []
+  const transport = (identity) => {
+    incarnations.push(identity.node)
+    return network.transport(identity)
+  }
+  const seen = { ann: [], bob: [] }
+  const start = (name, data) =>
+    joinCluster({
+      ...{ store, transport, name, data, quickStart: true, timing: 'fast' },
+      onView: (view) => seen[name].push(view),
+    })
+  const dataOf = (view) => view?.members.map(({ data }) => data)
+  await using ann = await start('ann', { isReady: false })
+  await expect.poll(() => dataOf(seen.ann[0])).toEqual([{ isReady: false }])
+  ann.setData({ isReady: true })
+  await expect.poll(() => dataOf(seen.ann.at(-1))).toEqual([{ isReady: true }])
+  await using bob = await start('bob', 'b'.repeat(510))
+  await expect.poll(() => dataOf(seen.bob[0])).toEqual([{ isReady: true }, 'b'.repeat(510)])
+  const owners = [1, 2, 3, 4, 5].map((key) => seen.bob[0].ownerOf(key, ({ data }) => data.isReady))
+  expect(new Set(owners)).toEqual(new Set(['ann']))
+  expect(() => bob.setData('b'.repeat(511))).toThrow(RangeError)
+
+  network.setRule(() => [])
+  ann.setData(1)
+  bob.setData(2)
+  await expect.poll(() => incarnations.length).toBeGreaterThan(2)
+  network.setRule(() => [0])
+  for (const views of Object.values(seen))
+    await expect.poll(() => dataOf(views.at(-1))).toEqual([1, 2])
+})
+
+test.for([
+  [5_000, ['flushed true', 'taken over']],
+  [300, ['taken over', 'flushed false']],
+])('the others wait for the handler of a leaver, within %i ms', async ([withinMs, expected]) => {
+  const store = sqlite(join(folder, `leave-${withinMs}.db`))
+  const steps: string[] = []
+  let size = 0
+  await using _stayer = await joinCluster({
+    ...{ store, quickStart: true },
+    onView({ members, isActive }) {
+      if (isActive && members.length < size) steps.push('taken over')
+      if (isActive) size = members.length
+    },
+  })
+  const leaver = await joinCluster({
+    ...{ store, quickStart: true },
+    async onView({ members }) {
+      if (members.length > 0) return
+      // Beyond the limit, the handler ends only after the takeover.
+      await (withinMs > 1_000 ? delay(1_000) : expect.poll(() => steps).toHaveLength(1))
+      steps.push(`flushed ${leaver.mayContinue()}`)
+    },
+  })
+  await expect.poll(() => size === 2 && leaver.mayContinue()).toBe(true)
+  await expect(leaver.leave({ withinMs: -1 })).rejects.toThrow(TypeError)
+  await leaver.leave({ withinMs })
+  await expect.poll(() => steps).toEqual(expected)
+})
+
 test('a voter without peers and with an empty directory starts no cluster', async () => {
   const views = []
   await using member = await joinCluster({
@@ -108,6 +173,9 @@ test.each([
   [{ store: 'postgres://ann:secret@db' }, /^(?!.*secret).*a store such as/],
   [{ store: sqlite('unused'), exclusiveName: true }, 'name is missing'],
   [{ store: sqlite('unused'), outageMs: 5 }, 'outageMs'],
+  [{ store: sqlite('unused'), data: 'é'.repeat(256) }, '514 bytes as JSON are more than 512'],
+  [{ store: sqlite('unused'), data: () => 1 }, 'a value that JSON can hold'],
+  [{ store: sqlite('unused'), transport: 'x', listen: {} }, 'listen: leave it out'],
   [{ store: sqlite('unused'), onview: 1 }, 'onView'],
 ])('wrong options get a sentence: %#', async (options, sentence) => {
   await expect(joinCluster({ onView: () => undefined, ...options })).rejects.toThrow(sentence)

@@ -49,6 +49,7 @@ const CHANNELS_MAX = 1_024
 const CLOSED_MAX = 4_096
 
 /** The export that the option `transport` loads. A client takes any port, so it can share its node's options. */
+// biome-ignore lint/style/noDefaultExport: the option `transport` takes that export
 export default function create(
   identity: PeerIdentity,
   options: Omit<UdpTransportOptions, 'identity'>,

@@ -1,6 +1,5 @@
-import { readAddresses } from '@holdfast/client/internal'
+import { loadTransport, readAddresses } from '@holdfast/client/internal'
 import type { ClientSettings } from '@holdfast/driver/internal'
-import { loadTransport } from '@holdfast/transport/internal/sockets'
 import { usageError } from '../io/exit-code.ts'
 
 /** Parses a user-supplied address list. Throws a usage error if an entry is not an address. */

@@ -27,6 +27,7 @@ All commands with [the common flags](#common-flags) read these variables, and so
 | \`HOLDFAST_ACCESS_TOKEN_FILE\` | none | a file with that secret; it wins over \`HOLDFAST_ACCESS_TOKEN\` |
 | \`HOLDFAST_CLIENT_TOKEN\`, \`HOLDFAST_CLIENT_TOKEN_FILE\` | none | apply when neither of those two is set; a node reads them too, so never put a user's token there |
 | \`HOLDFAST_TLS_CA\` | none | the certificate file of a private CA |
+| \`HOLDFAST_TRANSPORT\`, \`HOLDFAST_TRANSPORT_OPTIONS\` | none | the module of a [custom transport](../../../packages/transport/README.md#using-it), and its options as JSON |
 | \`HOLDFAST_CLIENT_SETTINGS\` | \`/etc/holdfast/client.env\` | a file with the variables above; it applies only when you give no address, cluster or access token |
 
 \`holdfast run\` gives these variables to its command:

@@ -53,8 +53,7 @@ export function readConfiguration({
   const values: Record<string, unknown> = {}
   const absent = new Set<string>()
   const firstOfSettings = faults.length
-  const isCustom = find('transport', sources, entries) !== undefined
-  for (const setting of isCustom ? settings.map(forCustomTransport) : settings) {
+  for (const setting of settingsFor(find('transport', sources, entries))) {
     const given = find(setting.key, sources, entries)
     const value = given === undefined ? setting.defaultValue : valueIn(given, setting, diagnostics)
     if (value !== undefined) values[setting.key] = value
@@ -77,8 +76,9 @@ export function readConfiguration({
   return { ok: true, settings: complete, ...(warnings.length === 0 ? {} : { warnings }) }
 }
 
-function forCustomTransport(setting: Setting): Setting {
-  return { ...setting, schema: setting.customSchema ?? setting.schema }
+function settingsFor(transport: Entry | undefined): readonly Setting[] {
+  if (transport === undefined) return settings
+  return settings.map((one) => ({ ...one, schema: one.customSchema ?? one.schema }))
 }
 
 function transportErrors(absent: ReadonlySet<string>): readonly string[] {

@@ -2,9 +2,9 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { createPortOpener } from '@holdfast/client'
 import { MEMBERS } from '@holdfast/client/internal'
+import type { ClientSettings } from '@holdfast/driver/internal'
 import type { FullRecord, StoreOperator, Suspect } from '@holdfast/node/internal/daemon'
 import { messageOf } from '@holdfast/primitives/internal'
-import type { TransportModule } from '@holdfast/transport'
 import { checkTransport } from '../../access/address.ts'
 import { onStore, operatorAt, withdrawKey } from '../../access/by-store.ts'
 import { confirm } from '../../io/confirm.ts'
@@ -24,7 +24,7 @@ export interface DeclareOptions {
   readonly store: string
   readonly cluster: string
   readonly ca: string | undefined
-  readonly transport?: TransportModule | undefined
+  readonly transport?: ClientSettings['transport']
   /** Names, each with or without its incarnation. None: all that the cluster waits for. */
   readonly names: readonly string[]
   readonly yes: boolean

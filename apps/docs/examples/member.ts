@@ -1,4 +1,5 @@
-// Membership without locks, in a real process: with a clock, WebSockets and a disk. It uses the single packages:
+// The membership state machine in a real process: with a clock, WebSockets and a disk. `joinCluster` does all this
+// in one call, also over a custom transport. This program uses the single packages:
 //
 //     npx -y pnpm@12 --dir /path/to/holdfast tarballs "$PWD/vendor"
 //     npm install ./vendor/holdfast-*.tgz
@@ -33,7 +34,7 @@ if (store.loaded.kind === 'torn') stop(store.loaded.reason)
 const incarnation = randomBytes(8).toString('hex')
 const machine = createMembership({
   cluster: 'greeters',
-  self: { node: name, incarnation, address: own.address, votes: 1 },
+  self: { node: name, incarnation, address: own.address, votes: 1, data: `process ${process.pid}` },
   genesis: nodes.map(({ node }) => ({ node, votes: 1 })),
   seeds: nodes.filter((node) => node !== own),
   record: store.loaded.kind === 'ok' ? store.loaded.value : undefined,
@@ -88,7 +89,7 @@ function carryOut(output: MembershipOutput): void {
 /** Before work that only one member may do, a program also asks `machine.mayTakeOver(clock.now())`. */
 function greet(): void {
   const members = machine.view?.members ?? []
-  say(`a view is active: ${members.map(({ node }) => node).join(' ')}`)
+  say(`a view is active: ${members.map(({ node, data }) => `${node} (${data})`).join(', ')}`)
   // A datagram may get lost. The link of `@holdfast/transport` repeats messages, and keeps their order.
   for (const member of members) {
     if (member.node !== name) peers.send(member, { datagrams: ['hello'] })

@@ -35,7 +35,9 @@ test('the example runs nodes, a client, the command and members over UDP', async
   const program = start(example, [UDP, join(folder, 'example.db')], { PATH: join(folder, 'bin') })
   const code = await program.ended
   const text = program.lines.join('\n')
-  expect(text).toMatch(/lock is held.*n1 .*udp:\/\/.*n2 .*udp:\/\/.*are in east and west/s)
+  expect(text).toMatch(/lock is held.*Members: n1, n2.*are in east and west/s)
+  // That warning needs a renewal by the thread.
+  expect(text).toMatch(/HoldfastBlockWarning/)
   expect(text).not.toMatch(/thread/)
   expect(code).toBe(0)
 }, 120_000)

@@ -173,6 +173,7 @@ class RunningNode implements DaemonNode {
   #haltReason = ''
   /** Set while the start after an eviction fails. */
   #restartFailure: string | undefined
+  #nextFailure = Promise.withResolvers<void>()
   #closing: Promise<void> | undefined
 
   constructor(options: IncarnationOptions, store: RecordStore) {
@@ -252,6 +253,9 @@ class RunningNode implements DaemonNode {
   }
 
   async status(): Promise<NodeStatus> {
+    // The start after this incarnation may fail for long.
+    if (this.#incarnation?.isOver !== false && this.#restartFailure === undefined)
+      await Promise.race([this.#running(), this.#nextFailure.promise])
     if (this.#restartFailure !== undefined)
       throw new NodeError(this.#restartFailure, { code: 'stopped' })
     return (await this.#running()).status()
@@ -354,6 +358,8 @@ class RunningNode implements DaemonNode {
         const reason = `${this.name} cannot start again yet, and keeps trying: ${messageOf(error)}`
         if (reason !== this.#restartFailure) this.#options.onEvent?.({ kind: 'restarting', reason })
         this.#restartFailure = reason
+        this.#nextFailure.resolve()
+        this.#nextFailure = Promise.withResolvers()
       }
       await delay(RESTART_PAUSE_MS)
     }

@@ -155,7 +155,7 @@ test('the line of the crontab works as it stands', async () => {
   const cache = makeCache('cron')
   const page = readFileSync(pathOf('guides/programs.md'), 'utf8')
   const [, words = ''] = /^0 3 \* \* \* +holdfast (.*)$/m.exec(page) ?? []
-  const args = words.replace('1m', '1ms').replace(' cache ', ` ${cache} `).split(' ')
+  const args = words.replace(' cache ', ` ${cache} `).split(' ')
   const machine = run(pathOf('../cli/src/main.ts'), args)
   expect([await machine.ended, readdirSync(cache)]).toEqual([0, ['new']])
 })

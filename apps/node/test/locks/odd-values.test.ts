@@ -110,7 +110,7 @@ test.each([...texts, '\x01'.repeat(255), '\u202e'.repeat(85)])(
   },
 )
 
-test.each([0.5, 1e300, Number.POSITIVE_INFINITY])('as `outliveMs`: %d', async (outliveMs) => {
+test.each([5_000.5, Number.POSITIVE_INFINITY])('as `outliveMs`: %d', async (outliveMs) => {
   await using cluster = await connect(nodes[0]?.address ?? '', { token, outliveMs })
   expect(await cluster.lockspace('s').request(`${outliveMs}`, () => 'ran')).toBe('ran')
 })

@@ -1,6 +1,7 @@
 /** The options of `connect`, and their validation. */
 import type { Millis } from '@holdfast/primitives'
 import { type Check, isShape, isWord, option, secret, worded } from '@holdfast/primitives/internal'
+import { TIMEOUT_MS_MAX } from '@holdfast/session/internal'
 import { isTransportOption } from '@holdfast/transport/internal/sockets'
 import { isSignal } from '../base/check-options.ts'
 import type { DialOptions } from '../connection/dial.ts'
@@ -17,6 +18,8 @@ export interface ConnectOptions
    * Lowers the cluster's session timeout for this program, in ms. Its locks survive a stall or a partition of about
    * this time less 3 s, and others may wait this long if it hangs. With 0 it has only its node's lease, which covers
    * about 2 s; so it is with `reconnect: false`. Default: the cluster's, but at most `mayBlockMs` plus 3,000.
+   *
+   * The first connection fails with `TypeError` for a value that the cluster cannot honour.
    */
   readonly sessionTimeoutMs?: Millis
   /**
@@ -50,6 +53,25 @@ const isTokenSource: Check<TokenSource> = worded(
   (value) => typeof value === 'string' || typeof value === 'function',
 )
 
+const isSessionTimeout: Check<Millis> = worded(
+  'a number of ms from 0 to 10,000, the most that a cluster can have',
+  (value) => option.millis(value) && Number(value) <= TIMEOUT_MS_MAX,
+)
+
+const isOutliveTime: Check<Millis> = worded(
+  'a number of ms from 100 to 10,000, or 0 or Infinity',
+  (value) => value === 0 || value === Infinity || (isSessionTimeout(value) && Number(value) >= 100),
+)
+
+/** Throws `TypeError` if another option would cut the session timeout short. */
+export function assertTimeoutCounts(options: ConnectOptions): void {
+  const { sessionTimeoutMs = 0, reconnect, outliveMs } = options
+  if (sessionTimeoutMs > 0 && reconnect === false)
+    throw new TypeError('sessionTimeoutMs does not go with `reconnect: false`: leave one out')
+  if (sessionTimeoutMs > (outliveMs || Infinity))
+    throw new TypeError('sessionTimeoutMs must not exceed outliveMs, which caps it')
+}
+
 export const isConnectOptions: Check<ConnectOptions> = isShape<ConnectOptions>(
   {},
   {
@@ -70,11 +92,11 @@ export const isConnectOptions: Check<ConnectOptions> = isShape<ConnectOptions>(
       ),
     ),
     patienceMs: option.millis,
-    outliveMs: option.millis,
+    outliveMs: isOutliveTime,
     signal: isSignal,
     follow: option.flag,
     direct: option.flag,
-    sessionTimeoutMs: option.millis,
+    sessionTimeoutMs: isSessionTimeout,
     mayBlockMs: option.millis,
     name: option.text,
     reconnect: option.flag,

@@ -20,6 +20,7 @@ import type { ClusterOptions } from '../session/cluster-options.ts'
 import type { Session } from '../session/session.ts'
 import { type Cluster, clusterOf, createManager, openCluster } from './cluster.ts'
 import {
+  assertTimeoutCounts,
   type ClientOptions,
   type ConnectOptions,
   isConnectOptions,
@@ -28,6 +29,7 @@ import {
 } from './connect-options.ts'
 import { withEnvironmentToken } from './environment-token.ts'
 import { withNoNodeWarning } from './no-node-warning.ts'
+import { checkSessionTimeout } from './session-timeout.ts'
 import { warnOfSettings, withSettings } from './settings.ts'
 
 /**
@@ -57,10 +59,11 @@ export async function connect(
 ): Promise<Cluster> {
   const target = readArguments(first, second, 'connect')
   try {
-    return await openWithSettings(target, (list, options) => {
+    return await openWithSettings(target, async (list, options) => {
       const dial = withClusterWatch(dialForThread, list, options)
       const settled = clusterOptionsOf(list, options, dial)
-      return openCluster(settled, options.signal, branchDialOf(list, options, dial))
+      const cluster = await openCluster(settled, options.signal, branchDialOf(list, options, dial))
+      return await checkSessionTimeout(cluster, options.sessionTimeoutMs)
     })
   } catch (error) {
     throw withCallerStack(error)
@@ -85,10 +88,18 @@ export function createClient(
   const { given } = target
   if (given.signal !== undefined || given.reconnect === false)
     throw new TypeError('`signal` and `reconnect: false` need `connect`, not `createClient`')
+  let uncheckedMs = given.sessionTimeoutMs
   const openPort: ClusterOptions['openPort'] = (...how) =>
     openWithSettings(target, async (list, options) => {
       const dial = withClusterWatch(dialForThread, list, options)
       const settled = clusterOptionsOf(list, options, dial)
+      if (uncheckedMs) {
+        // A session of its own, because waiting calls begin as soon as the program has one.
+        const probe = { openPort: () => settled.openPort(...how), reconnect: false }
+        await using asker = await openCluster(probe, how[0], undefined)
+        await checkSessionTimeout(asker, uncheckedMs)
+        uncheckedMs = undefined
+      }
       const port = await settled.openPort(...how)
       manager.configure(settled, branchDialOf(list, options, dial))
       return port
@@ -114,6 +125,7 @@ function readArguments(
   const hasOnlyOptions = second === undefined && isPlainObject(first)
   const [options = {}] = [hasOnlyOptions ? first : second]
   const given = { ...checkedOptions(isConnectOptions, options, whose), ...Object(options)[TUNING] }
+  assertTimeoutCounts(given)
   const hasList = first !== undefined && !hasOnlyOptions
   return { list: hasList ? listOf(first as string, given) : undefined, given: withTransport(given) }
 }

@@ -61,7 +61,7 @@ export interface DialOptions {
   readonly patienceMs?: Millis
   /**
    * How long this program's locks survive a broken connection, in ms, also if the program has died. It caps the
-   * session lease, and so lowers the session timeout. Values below 100 count as not given.
+   * session lease, and so lowers the session timeout. It is 100 to 10,000, or `Infinity`; 0 counts as not given.
    *
    * By default the locks stay until the session lease expires, so that the session can fail over. But a node on
    * loopback frees them at once when it sees that this process has ended. Give a value if other processes rely on

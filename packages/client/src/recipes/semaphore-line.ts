@@ -5,7 +5,7 @@
  * A caller's *rank* is the token of its first permit. It locks that unit of `exports/line-of-3`, and *leads* while it
  * also has all lower ones. Only the leader waits for slots. The others give their permits back, and pause the queue.
  */
-import type { WaitOptions } from '../base/waiting.ts'
+import { timeoutClock, type WaitOptions } from '../base/waiting.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { LockRecord } from '../lock/lock-record.ts'
 import { NamedLockspace } from '../lockspace/lockspace.ts'
@@ -62,9 +62,12 @@ export function isBlocking({ handle }: Lock): boolean {
 /** Keeps a permit until its slot is free, as the slot's holder should have. So the next caller gets a free one. */
 export function standIn(slots: Slots, permit: Lock, slot: number): void {
   NamedLockspace.contextOf(slots.lockspace)?.manager.drain.ignored.add(permit.handle)
+  const end = new AbortController()
+  const stopTimer = timeoutClock.wait(STAND_IN_MS, () => end.abort())
   void slots
-    .wait(slots.nameOf(slot), { signal: AbortSignal.timeout(STAND_IN_MS) })
+    .wait(slots.nameOf(slot), { signal: end.signal })
     .then((lock) => lock.release())
     .catch(() => undefined)
     .then(() => permit.release())
+    .finally(stopTimer)
 }

@@ -15,7 +15,7 @@ import { planRun, RunClaim, type RunName } from '@holdfast/client/internal'
 import { semaphore } from '@holdfast/client/recipes'
 import type { Access } from '../../../access/access.ts'
 import { dialOptionsOf } from '../../../access/open-cluster.ts'
-import { EXIT, ExitError } from '../../../io/exit-code.ts'
+import { EXIT, ExitError, usageError } from '../../../io/exit-code.ts'
 import type { Terminal } from '../../../io/terminal.ts'
 import { after, delay } from '../../../io/timer.ts'
 import { describeTrouble } from '../../../io/trouble.ts'
@@ -123,15 +123,24 @@ function isOutage(error: unknown): boolean {
 }
 
 async function connectWithNotice(
-  { holder, access, terminal, signal, options: { sessionTimeoutMs = Infinity } }: LockRequest,
+  { holder, access, terminal, signal, options: { sessionTimeoutMs } }: LockRequest,
   patienceMs: number,
 ): Promise<Cluster> {
   const cancelNotice = after(SILENCE_MS, () =>
     terminal.tell(`no node answers yet at ${access.addresses.join(', ')}`, { event: 'no-node' }),
   )
   try {
-    const options = { name: holder, patienceMs, signal, sessionTimeoutMs, outliveMs: OUTLIVE_MS }
+    const options = {
+      name: holder,
+      patienceMs,
+      signal,
+      outliveMs: OUTLIVE_MS,
+      ...(sessionTimeoutMs !== undefined && { sessionTimeoutMs }),
+    }
     return await connect(access.addresses, { ...options, ...dialOptionsOf(access) })
+  } catch (error) {
+    const [, fault] = /^TypeError: sessionTimeoutMs: (.*)/.exec(String(error)) ?? []
+    throw fault === undefined ? error : usageError(`--session-timeout ${fault.replace(' ', 'ms ')}`)
   } finally {
     cancelNotice()
   }

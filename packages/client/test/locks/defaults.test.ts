@@ -15,6 +15,8 @@ const forms = {
   request: (space, options, body) => space.request('a/1', options, body),
   owned: (space, options, body) => space.as('me').request('a/1', options, body),
   kept: (space, options, body) => space.request('a/1', { keep: true, ...options }, body),
+  write: (space, options, body) => recipes.readWriteLock(space, 'a/1').write(options, body),
+  read: (space, options, body) => recipes.readWriteLock(space, 'a/1').read(options, body),
   requestAll: (space, options, body) => recipes.requestAll(space, ['a', 'a/1'], options, body),
   semaphore: (space, options, body) =>
     recipes.semaphore(space, 'a', { slots: 2 }).request({ weight: 2, ...options }, body),

@@ -4,7 +4,7 @@ import { onStopSignal } from 'holdfast'
 import { embed } from 'holdfast/node'
 import { leaderElection, runOnce } from 'holdfast/recipes'
 import { fencedRow, postgres } from 'holdfast/store-postgres'
-import pg from 'pg'
+import pg from 'pg' // npm install pg
 
 const { DATABASE_URL, PORT = '8080' } = process.env
 const pool = new pg.Pool({ connectionString: DATABASE_URL }).on('error', console.error)

@@ -10,6 +10,11 @@ export class StaleTokenError extends Error {
   override readonly name = 'StaleTokenError'
   readonly code = 'stale-token'
 
+  /** The name, code and message, for a log. */
+  toJSON(): object {
+    return { name: this.name, code: this.code, message: this.message }
+  }
+
   /** True for a `StaleTokenError`, even when two copies of this package are loaded. */
   static is(value: unknown): value is StaleTokenError {
     return Object(value).code === 'stale-token'

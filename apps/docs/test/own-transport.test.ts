@@ -77,6 +77,16 @@ test('daemons serve the commands, and a blocked client outlives its node', async
   expect((await holdfast(['locks'], environment)).text).toMatch(/\ba\b.*PR/)
 }, 180_000)
 
+test('declare-dead asks a member through its transport, or not at all', async () => {
+  const store = ['--store', `sqlite:${join(folder, 'dead.db')}`]
+  const both = [...store, '--transport', UDP]
+  const node = start(MAIN, ['node', '--quick-start', '--http-port', '0', ...both])
+  await expect.poll(async () => (await holdfast(['status', ...both])).code).toBe(0)
+  node.kill('SIGKILL')
+  expect((await holdfast(['declare-dead', '--yes', ...store])).text).toMatch(/give --transport/)
+  expect((await holdfast(['declare-dead', '--yes', ...both])).text).toMatch(/Declared dead/)
+}, 120_000)
+
 test.for([
   [['status', '--transport', './none.js', '--address', 'x'], /none.js is not found/],
   [['status', '--transport', UDP], /needs --address or --store/],

@@ -40,7 +40,14 @@ All commands with [the common flags](#common-flags) read these variables, and so
 
 Programs in other languages find the socket of [a shared agent](../guides/agent.md#running-an-agent) in \`HOLDFAST_AGENT\`. A node has [variables of its own](settings.md).`
 
-const COMMON = ['--address', '--cluster', '--token-file', '--json']
+const COMMON = [
+  '--address',
+  '--cluster',
+  '--token-file',
+  '--transport',
+  '--transport-options',
+  '--json',
+]
 const isCommon = ({ long = '' }: Option): boolean => COMMON.includes(long)
 const hasCommon = ({ options }: Command): boolean =>
   options.filter(isCommon).length === COMMON.length

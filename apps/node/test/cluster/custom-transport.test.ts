@@ -9,6 +9,7 @@ import { sqlite } from '@holdfast/store-sqlite'
 import { createMemoryNetwork, faultyRule } from '@holdfast/transport/memory'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { createNode, embed } from '../../src/index.ts'
+import { namesOf, nextRound, pairs } from '../support/busy-programs.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-custom-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -99,6 +100,16 @@ test('a client finds the other nodes of a store, and keeps its lock when its own
   onTestFinished(() => stranger.close())
   ;(await stranger.dial({ address: nodes[1].address })).send(Uint8Array.of(0))
   await expect.poll(() => refusals).toContain('the token of a peer is missing')
+})
+
+test('a busy client sends its calls to each node, with the tokens that they have published', async () => {
+  const { start, open } = site()
+  const store = sqlite(join(folder, 'branches.db'))
+  const options = { store, clientToken: undefined }
+  const nodes = [await start({ name: 'n1', ...options }), await start({ name: 'n2', ...options })]
+  await expect.poll(() => sizeOf(nodes[0])).toBe(2)
+  const cluster = await open(nodes[0], { token: undefined })
+  await expect.poll(() => pairs(cluster, namesOf(`${nextRound()}`))).toEqual(['n1', 'n2'])
 })
 
 function moduleOf(name: string, text: string): string {

@@ -261,7 +261,7 @@ describe('a line that is wrong', () => {
       'force is given twice\n  unlock x force force\n                 ^^^^^',
     ],
     ['wait x within', 'within needs a value: a length of time'],
-    ['expect x blocking token=3', 'expect has no word token; it has within, mode\n'],
+    ['expect x blocking token=3', 'expect has no word token; it has within, mode, range\n'],
     ['expect a: granted', 'a: never says granted\n  expect a: granted\n            ^^^^^^^'],
     ['wait x granted,blocking', 'granted and blocking do not come in one order'],
     ['unlock "x', 'a quote is not closed\n  unlock "x\n         ^^'],

@@ -268,9 +268,9 @@ const bugs: readonly Bug[] = [
   {
     name: 'cache-shares-before-flush',
     file: 'packages/client/src/recipes/cache-keeper.ts',
-    find: 'for (let attempt = 1; ;',
+    find: 'const grant = { token: record.token as bigint, signal }',
     replace:
-      "if (lock.mode === 'EX' && wanted === 'PR') void lock.handle.convert('PR')\n    for (let attempt = 1; ;",
+      "const grant = { token: (entry.token ??= record.token), signal }\n void record.convert('PR')",
     note: 'a cache lets a reader in while it flushes',
     schedule: 'locked-caches',
   },

@@ -1,10 +1,10 @@
 // @module-tag slow
 import { join } from 'node:path'
 import { connect, createClient } from '@holdfast/client'
+import { LEASE_MS_OF_PROFILE } from '@holdfast/client/internal'
 import { TIMINGS } from '@holdfast/membership/internal'
 import { sqlite } from '@holdfast/store-sqlite'
 import { afterAll, expect, test } from 'vitest'
-import { LEASE_MS_OF_PROFILE } from '../../../../packages/client/src/cluster/session-timeout.ts'
 import { createNode, embed } from '../../src/index.ts'
 import { folderOfTest } from '../support/folder.ts'
 

@@ -54,7 +54,7 @@ export function readAndWrite<Body>(
   lockspace: Lockspace,
   name: Name,
   { whose, isOptions, source, bodyOf }: Variant<Body>,
-): Record<keyof typeof TERMS, Method<Body>> {
+): Record<'read' | 'write', Method<Body>> {
   const method =
     (what: keyof typeof TERMS): Method<Body> =>
     (first, second) =>

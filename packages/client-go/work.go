@@ -70,10 +70,9 @@ func (o RunOnceOptions) request(name string) message {
 // half of AtLeast, and at least 30 s. Then it fails with [ErrTooLate].
 func (c *Client) RunOnce(ctx context.Context, name string, o RunOnceOptions, job Work) (ran bool, err error) {
 	m := o.request(name)
-	wait, cancel := c.defaultsOf(m).limit(ctx)
-	defer cancel()
-	lock, err := c.acquire(wait, name, m)
-	deadline, isLimited := wait.Deadline()
+	// A default timeout that suits requests would cost the job its run in each short outage.
+	lock, err := c.acquire(ctx, name, m)
+	deadline, isLimited := ctx.Deadline()
 	if _, isLate := err.(*timeout); isLate && (!isLimited || time.Now().Before(deadline)) {
 		err = ErrTooLate
 	}

@@ -10,7 +10,7 @@ from ._terms import check_seconds, check_text, hex_of_name
 class Lockspace(bytes):
     """Give it as `space`. Each call that has no `timeout` or `label` then takes these.
 
-    With `timeout=math.inf` a call has no limit. `lead` and `follow` take no default.
+    With `timeout=math.inf` a call has no limit. `lead`, `follow` and `run_once` take no default.
     """
 
     timeout: float | None

@@ -13,6 +13,7 @@ from ._block import Block
 from ._decorator import Results, is_future, runner_of_result
 from ._errors import LockBusy
 from ._held import UNLOCK_WITHIN, AsyncHeld, Held
+from ._lockspace import without_defaults
 from ._terms import check_seconds, hex_of_name, wait_json
 from ._waiting import Steps
 
@@ -73,7 +74,7 @@ class Run(Queued):
         take_over: bool,
         *always_on: bool | None,
     ) -> None:
-        super().__init__(name, space, timeout)
+        super().__init__(name, without_defaults(space), timeout)
         if [every, tick, at_least].count(None) != 2:
             raise TypeError("a job needs exactly one of `every`, `tick` and `at_least`")
         if tick is not None and due_at is not None:

@@ -24,6 +24,7 @@ export type ResolvedTransport =
 const isName = (value: unknown): boolean =>
   typeof value === 'string' ? value !== '' : typeof Object(value).href === 'string'
 
+/** Checks only the form of the option. No message shows its value, which may hold a password. */
 export const isTransportOption: Check<TransportOption> = secret(
   worded('a module, { module, options }, or a function that creates a transport', (value) => {
     const { module, options: _, ...others } = Object(value)

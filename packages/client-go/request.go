@@ -19,7 +19,8 @@ var errCrowded = errors.New("crowded")
 // acquire makes a call that ends with a lock.
 func (c *Client) acquire(ctx context.Context, name string, m message) (lock *Lock, err error) {
 	defaults := c.defaultsOf(m)
-	if m.Kind == "lead" {
+	// A timeout that suits requests would end a campaign, or cost a job its run, in each short outage.
+	if m.Kind == "lead" || m.Kind == "run-once" {
 		defaults = Defaults{}
 	} else if m.Kind == "request" && m.Label == "" {
 		m.Label = defaults.Label

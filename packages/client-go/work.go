@@ -70,7 +70,6 @@ func (o RunOnceOptions) request(name string) message {
 // half of AtLeast, and at least 30 s. Then it fails with [ErrTooLate].
 func (c *Client) RunOnce(ctx context.Context, name string, o RunOnceOptions, job Work) (ran bool, err error) {
 	m := o.request(name)
-	// A default timeout that suits requests would cost the job its run in each short outage.
 	lock, err := c.acquire(ctx, name, m)
 	deadline, isLimited := ctx.Deadline()
 	if _, isLate := err.(*timeout); isLate && (!isLimited || time.Now().Before(deadline)) {

@@ -30,6 +30,9 @@ catalogs:
     '@opentelemetry/sdk-trace-node':
       specifier: 2.12.2
       version: 2.12.2
+    '@prometheus-io/client':
+      specifier: 0.16.1
+      version: 0.16.1
     '@types/cross-spawn':
       specifier: 6.0.6
       version: 6.0.6
@@ -96,9 +99,6 @@ catalogs:
     prismjs:
       specifier: 1.30.0
       version: 1.30.0
-    prom-client:
-      specifier: 15.1.3
-      version: 15.1.3
     proper-lockfile:
       specifier: 4.1.2
       version: 4.1.2
@@ -421,9 +421,9 @@ importers:
       '@humanwhocodes/momoa':
         specifier: 'catalog:'
         version: 3.3.15
-      prom-client:
+      '@prometheus-io/client':
         specifier: 'catalog:'
-        version: 15.1.3
+        version: 0.16.1
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -1735,6 +1735,10 @@ packages:
     resolution: {integrity: sha512-pOr5+q1fLYKwFN3LAJuGZEnfXDcQ73zqgDHMtGy+K+uIoUqyY+6MeDCWFwfu+4EFuq76I5EPFofoNAI+Bmmq4A==}
     engines: {node: '>=22.13'}
 
+  '@prometheus-io/client@0.16.1':
+    resolution: {integrity: sha512-XkFPsGFGoSs/UMg/vh0QLDpanl/tsrOV5PLHdpGe8Ho+ir/Llhytr15j6y8ZwLrpIGzK9gTVVpIalA6C4UjUZw==}
+    engines: {node: ^22 || ^24 || >=26}
+
   '@protobufjs/aspromise@1.1.2':
     resolution: {integrity: sha512-j+gKExEuLmKwvz3OgROXtrJ2UG2x8Ch2YZUxahh+s1F2HZ+wAceUNLkvy6zKCPVRkU++ZWQrdxsUeQXmcg4uoQ==}
 
@@ -2693,10 +2697,6 @@ packages:
   prismjs@1.30.0:
     resolution: {integrity: sha512-DEvV2ZF2r2/63V+tK8hQvrR2ZGn10srHbXviTlcv7Kpzw8jWiNTqbVgjO3IY8RxrrOUF8VPMQQFysYYYv0YZxw==}
     engines: {node: '>=6'}
-
-  prom-client@15.1.3:
-    resolution: {integrity: sha512-6ZiOBfCywsD4k1BN9IX0uZhF+tJkV8q8llP64G5Hajs4JOeVLPCwpPVcpXy3BwYiUGgyJzsJJQeOIv7+hDSq8g==}
-    engines: {node: ^16 || ^18 || >=20}
 
   proper-lockfile@4.1.2:
     resolution: {integrity: sha512-TjNPblN4BwAWMXU8s9AEz4JmQxnD1NNL7bNOY/AKUzyamc379FWASUhc/K1pL2noVb+XmZKLL68cjzLsiOAMaA==}
@@ -3731,6 +3731,11 @@ snapshots:
 
   '@pnpm/deps.graph-sequencer@1100.0.1': {}
 
+  '@prometheus-io/client@0.16.1':
+    dependencies:
+      '@opentelemetry/api': 1.10.0
+      tdigest: 0.1.3
+
   '@protobufjs/aspromise@1.1.2': {}
 
   '@protobufjs/base64@1.1.2': {}
@@ -4562,11 +4567,6 @@ snapshots:
       xtend: 4.0.2
 
   prismjs@1.30.0: {}
-
-  prom-client@15.1.3:
-    dependencies:
-      '@opentelemetry/api': 1.10.0
-      tdigest: 0.1.3
 
   proper-lockfile@4.1.2:
     dependencies:

@@ -35,7 +35,7 @@ catalog:
   picocolors: 1.1.1
   playwright-core: 1.66.1
   prismjs: 1.30.0
-  prom-client: 15.1.3
+  '@prometheus-io/client': 0.16.1
   proper-lockfile: 4.1.2
   redis-semaphore: ^5.8.0
   redlock: 5.0.0-beta.2

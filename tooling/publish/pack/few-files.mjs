@@ -9,7 +9,7 @@ import { build } from 'esbuild'
 import { bundleCommonJs } from './bundles.mjs'
 
 /** Only some programs load these libraries, and those find them in a `node_modules`. */
-export const UNBUNDLED = ['prom-client', 'cross-spawn']
+export const UNBUNDLED = ['@prometheus-io/client', 'cross-spawn']
 /** The user installs `pg`. */
 const OUTSIDE = ['pg', ...UNBUNDLED]
 export const COMMAND = 'node_modules/@holdfast/cli/dist/main.js'

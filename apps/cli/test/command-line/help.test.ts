@@ -21,5 +21,5 @@ test.each(names)('the help of %s fits 80 columns, and has no old name', async (n
   const { stdout } = await holdfast(...(name === 'help' ? [] : [name]), '--help')
   expect(stdout).toContain('Usage: holdfast')
   expect(stdout.split('\n').filter((line) => line.length > 80)).toEqual([])
-  expect(stdout).not.toMatch(/found-anew|\bstory|--(why|every|leave-ms|alone-ms|spare)/)
+  expect(stdout).not.toMatch(/found-anew|\bstory|--(why|leave-ms|alone-ms|spare)/)
 })

@@ -3,7 +3,7 @@
  */
 import { timeBoundsMs } from '@holdfast/lock-engine'
 import type { LockTimes, TimeCounts } from '@holdfast/lock-engine/internal'
-import type { Metric, Registry } from 'prom-client'
+import type { Metric, Registry } from '@prometheus-io/client'
 
 interface TimeFamily {
   readonly name: string

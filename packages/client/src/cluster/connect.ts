@@ -235,7 +235,7 @@ export async function connectOnBehalf(
   manager.tasks.usesContext = false
   await manager.openFirst(options.signal)
   return {
-    cluster: clusterOf(manager),
+    cluster: await checkSessionTimeout(clusterOf(manager), given.sessionTimeoutMs),
     next: (signal) => manager.next(signal),
     close: () => manager.close(),
   }

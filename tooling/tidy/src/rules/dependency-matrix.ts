@@ -122,7 +122,7 @@ export const matrix: Readonly<Record<string, Allowance>> = {
   'packages/simulator': { workspace: ['primitives'], registry: [] },
   'apps/node': {
     workspace: everyPackage,
-    registry: ['zod', 'ws', '@msgpack/msgpack', 'prom-client', '@humanwhocodes/momoa'],
+    registry: ['zod', 'ws', '@msgpack/msgpack', '@prometheus-io/client', '@humanwhocodes/momoa'],
     testing: ['simulator', 'store-etcd', 'store-kubernetes', 'store-postgres', 'store-sqlite'],
     peers: {
       '@holdfast/store-etcd': 'daemon',

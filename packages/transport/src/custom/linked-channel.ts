@@ -177,7 +177,10 @@ export class LinkedChannel {
       this.#link.consume()
       const piece = next.message as Uint8Array
       this.#pieceBytes += piece.length - 1
-      if (this.#pieceBytes > SHARED_FRAME_BYTES) return this.#raw.close('a frame is too long')
+      if (this.#pieceBytes > SHARED_FRAME_BYTES) {
+        this.#raw.close('a frame is too long')
+        return
+      }
       this.#pieces.push(piece.subarray(1))
       if (piece[0] === 1 && piece.length > 1) continue
       const frame = new Uint8Array(Buffer.concat(this.#pieces))
@@ -206,10 +209,13 @@ export class LinkedChannel {
     if (at >= this.#wakeAt) return
     clearTimeout(this.#timer)
     this.#wakeAt = at
-    this.#timer = setTimeout(() => {
-      this.#wakeAt = Infinity
-      this.#flush()
-    }, Math.max(1, at - now))
+    this.#timer = setTimeout(
+      () => {
+        this.#wakeAt = Infinity
+        this.#flush()
+      },
+      Math.max(1, at - now),
+    )
   }
 }
 

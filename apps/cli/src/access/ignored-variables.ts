@@ -28,5 +28,8 @@ function suggestionFor(name: string, read: readonly string[]): string | undefine
   // Strip the common prefix, which would make all names look similar.
   const endOf = (whole: string): string => whole.toUpperCase().replace(/^\W*HOLDFAST./, '')
   const nearest = nearestName(endOf(name), read.map(endOf))
-  return read.find((one) => endOf(one) === nearest) ?? read.find((one) => one.includes(endOf(name)))
+  return (
+    read.find((one) => endOf(one) === nearest) ??
+    read.find((one) => one.includes(`_${endOf(name)}`))
+  )
 }

@@ -215,7 +215,6 @@ const templates: TemplatesByKind = {
 
 /** Debug-level events, which may occur several times per second or once per lock. */
 const minor: readonly string[] = [
-  'appointed',
   'channel-closed',
   'channel-opened',
   'deadlock-search',

@@ -18,7 +18,7 @@
  *
  * Most locks need no message at all: `session-inputs.ts` first offers each call to `lone/`, the fast path for
  * uncontended locks in compact form (lone locks). This file expands (*unfolds*) a lone lock before handling a
- * message about its name, and after `appointed` compacts (*folds*) the new lock if it can. The modules make
+ * message about its name, and offers `appointed` to `lone/`, too. The modules make
  * these synchronous calls:
  *
  *     holder       ──► master        is this node the master? (`masteryOf`)
@@ -170,14 +170,12 @@ class Engine implements LockEngine {
   }
 
   #onReceived(from: NodeId, epoch: Epoch, message: unknown): void {
-    const { view, lone, holders, search, queries, now } = this.#tables
+    const { view, lone, search, queries, now } = this.#tables
     if (isLockMessage(message)) {
       lone.unfoldNamedIn(from, message)
-      const appointed =
-        message.kind === 'appointed' ? holders.lookupKey(from, message.lock) : undefined
-      dispatch(this.#tables, { from, epoch, message })
-      this.#tables.handleOwnMessages()
-      if (appointed !== undefined) lone.foldHeld(appointed)
+      const isAppointed = message.kind === 'appointed' && epoch === view.epoch
+      if (!isAppointed || !lone.takeAppointed(from, message))
+        dispatch(this.#tables, { from, epoch, message })
     } else if (isDeadlockMessage(message)) {
       if (epoch === view.epoch) search.onMessage(from, message, now)
     } else if (isQueryMessage(message)) {

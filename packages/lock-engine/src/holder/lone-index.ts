@@ -2,6 +2,7 @@
  * The holder's index of uncontended locks in compact form (lone locks). `lone/` modifies the holder table
  * only through this class.
  */
+import type { NodeId } from '@holdfast/primitives'
 import type { NumberMap } from '@holdfast/primitives/internal'
 import { flag } from '../model/flags.ts'
 import { priorityDefault } from '../model/limits.ts'
@@ -17,13 +18,15 @@ import {
 import type { ResourceKey } from '../model/resource-key.ts'
 import { defaultAttributes as attributes } from '../model/space-attributes.ts'
 import type { Mastery } from '../model/view.ts'
-import { type HeldLock, noteMaster } from './lock.ts'
+import { type HeldLock, noteMaster, type Pending } from './lock.ts'
 import { newLock } from './new-lock.ts'
 import type { LockRegistry, SessionLocks } from './registry.ts'
 import type { SessionCalls } from './session-calls.ts'
 
 /** Read-only view of one session's lone locks, by lock number. */
 export type LoneOfSession = Pick<NumberMap<LoneLock>, 'get' | 'scan' | 'size'>
+
+type PlainLookup = HeldLock & { readonly pending: Pending & { readonly call: number } }
 
 export class LoneIndex {
   readonly #registry: LockRegistry
@@ -88,19 +91,21 @@ export class LoneIndex {
     return this.#registry.trees.has(root)
   }
 
-  /** The only lock of this node on a tree, if a lone lock can replace it without losing anything. */
-  foldableOn(root: ResourceKey): HeldLock | undefined {
-    const [held, ...others] = this.#registry.trees.get(root)?.locks ?? []
-    const isOnly = held !== undefined && others.length === 0
-    return isOnly && isLikeLone(held) && this.of(held.session) !== undefined ? held : undefined
+  /** The lock whose lookup that node answers, if it is alone on its tree and a lone lock can stand for it. */
+  plainLookup(from: NodeId, number: number): PlainLookup | undefined {
+    const held = this.#registry.locks.get(number)
+    if (held?.tree.lookup !== held || held?.sentTo !== from || held.tree.locks.size > 1)
+      return undefined
+    const entry = this.#registry.sessions.get(held.session)
+    return entry !== undefined && entry.phase === undefined && isPlain(held) ? held : undefined
   }
 
-  /** Replaces the lock that `foldableOn` has returned. */
-  fold(held: HeldLock, lone: LoneLock): void {
+  /** Forgets the lock that `plainLookup` has returned. Returns its session, for `add`. */
+  drop(held: PlainLookup): SessionLocks {
     // The lone lock shows who the master is, so the registry need not remember that.
     held.tree.mastery = undefined
     this.#registry.remove(held)
-    this.add(this.#registry.sessions.get(held.session) as SessionLocks, lone)
+    return this.#registry.sessions.get(held.session) as SessionLocks
   }
 
   /** Replaces a held lone lock by the lock that an ordinary request would have made. Without a master it is yet to be reclaimed. */
@@ -141,17 +146,20 @@ export class LoneIndex {
   }
 }
 
-const loneTraits = flag.notify | flag.alone
+const plainFlags = flag.notify | flag.alone | flag.noQueue
 
-function isLikeLone(held: HeldLock): boolean {
-  const { session, granted, traits, priority, wasSent, demoted, value } = held
-  const isAtRest = granted !== undefined && wasSent && !value.isUnconfirmed && !demoted
-  const isPlain = (traits & ~loneTraits) === 0 && priority === priorityDefault
-  return isAtRest && isPlain && session !== internalSession && !hasExtras(held)
-}
-
-function hasExtras(held: HeldLock): boolean {
-  const { parent, below, owner, range, pending, cancel, unlock, survival, value } = held
-  const others = [parent, below, owner, range, pending, cancel, unlock, survival, value.block]
-  return others.some((field) => field !== undefined)
+function isPlain(held: HeldLock): held is PlainLookup {
+  const { session, pending, key, tree, priority } = held
+  if (pending?.kind !== 'request' || pending.call === undefined || pending.isLost) return false
+  const extra =
+    held.parent ?? held.below ?? held.owner ?? held.cancel ?? held.unlock ?? held.survival
+  // A request that was queued before has a running timeout, and may have waited.
+  const detail = pending.range ?? pending.order ?? pending.queuedAt
+  return (
+    (extra ?? detail) === undefined &&
+    (pending.flags & ~plainFlags) === 0 &&
+    priority === priorityDefault &&
+    session !== internalSession &&
+    key === tree.key
+  )
 }

@@ -14,7 +14,6 @@ import {
   tokenOfLone,
   valueOfLone,
 } from '../model/lone-lock.ts'
-import { emptyValue } from '../model/value-block.ts'
 import type { WriterRecord } from '../protocol/transfer.ts'
 import type { ClusterView } from '../services/services.ts'
 import { type HalfOwner, isMasterHalf } from './master-halves.ts'
@@ -47,12 +46,4 @@ export function writersOf(
 ): WriterRecord[] {
   const name = route && { name: { id: route.id, lock: lone.lock, call: 0 } }
   return canWriteValue(modeOf(lone)) ? [{ holder, lock, done: 0, ...name }] : []
-}
-
-/** True when an open tree has only this granted lock, and nobody wrote a value there. */
-export function isOnlyLock({ resource, queue, range }: MasterCopy): boolean {
-  const { tree, size, unlocking, value } = resource
-  const isOnly = size === 1 && unlocking === undefined && tree.resources.size === 1
-  const isWhole = queue === 'granted' && range === undefined
-  return isOnly && isWhole && tree.state === 'open' && value === emptyValue && !tree.byHash
 }

@@ -18,7 +18,6 @@ export type EngineMessage = LockMessage | DeadlockMessage | QueryMessage | Route
 /** Events for logs, metrics and traces. */
 export type EngineFact =
   | { readonly kind: 'rejected'; readonly from: NodeId; readonly reason: string }
-  | { readonly kind: 'appointed'; readonly key: ResourceKey }
   | {
       readonly kind: 'taken-over'
       readonly key: ResourceKey

@@ -34,6 +34,7 @@ function createEcho(): Machine<Input | Tick, string> & { wake(at: Instant | unde
 interface Given {
   readonly onOutput?: (output: string) => void
   readonly lanes?: LaneRules<Input>
+  readonly isBatched?: (input: Input) => boolean
   /** How long the machine works on one input. */
   readonly workMs?: number
 }
@@ -57,6 +58,7 @@ function start(options: Given = {}) {
       for (const output of outputs) options.onOutput?.(output)
     },
     clockJumped: () => ({ kind: 'lost' }),
+    isBatched: options.isBatched,
     ...(options.lanes === undefined ? {} : { lanes: options.lanes }),
   })
   return { clock, machine, turns, driver }
@@ -70,6 +72,18 @@ async function endOfTask(): Promise<void> {
 }
 
 describe('a driver', () => {
+  it('handles batched inputs of several tasks in one turn, and others in their own task', async () => {
+    const { clock, turns, driver } = start({ isBatched: (input) => input.word !== 'now' })
+    await clock.settle()
+    for (const word of ['now', 'a', 'b']) {
+      driver.push(say(word))
+      await endOfTask()
+    }
+    expect(turns.map(({ length }) => length)).toEqual([1])
+    await clock.settle()
+    expect(turns.map(({ length }) => length)).toEqual([1, 2])
+  })
+
   it('sends the outputs of half of many inputs early, and does not cut a few', async () => {
     const { clock, turns, driver } = start()
     for (let count = 0; count < 190; count += 1) driver.push(say('a'))

@@ -15,12 +15,10 @@ const QUEUED_MS: Millis = 25
  */
 export class FlushScheduler {
   readonly #write: () => void
-  readonly #defer: (callback: () => void) => void
   #isDue = false
   #timer: NodeJS.Timeout | undefined
 
-  constructor(write: () => void, defer: (callback: () => void) => void = queueMicrotask) {
-    this.#defer = defer
+  constructor(write: () => void) {
     this.#write = write
   }
 
@@ -31,7 +29,7 @@ export class FlushScheduler {
     else {
       this.#isDue = true
       const isUnlock = event.kind === 'completion' && event.outcome === 'unlocked'
-      this.#defer(isUnlock ? this.#runLast : this.#run)
+      queueMicrotask(isUnlock ? this.#runLast : this.#run)
     }
   }
 

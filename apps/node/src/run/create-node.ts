@@ -98,7 +98,7 @@ export interface DaemonNode extends LocalNode {
 
 export async function createDaemonNode(
   given: NodeOptions | StoreNodeOptions,
-  defaults: DaemonDefaults = embedDefaults(given),
+  defaults: DaemonDefaults & Pick<IncarnationOptions, 'isThreaded'> = embedDefaults(given),
 ): Promise<DaemonNode> {
   checkNodeVersion(process.versions.node)
   const options = withTransport(withName(given))

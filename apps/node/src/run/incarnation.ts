@@ -2,6 +2,7 @@
  * Runs one incarnation of a node. Connects the state machine to real I/O: executes its outputs, and turns
  * external events into inputs.
  */
+
 import { getHeapStatistics } from 'node:v8'
 import {
   createClockGuard,
@@ -184,6 +185,8 @@ export class RunningIncarnation {
       guard: this.#clockGuard,
       execute: (outputs) => this.#execute(outputs),
       clockJumped: (lostMs) => ({ kind: 'clock-jumped', lostMs }),
+      // Each turn costs a write to each peer, and a message to the program's thread.
+      isBatched: ({ kind }) => kind === 'packet' || options.isThreaded === true,
       lanes: { ...nodeLanes, hasRoom: (lane) => this.#hasRoom(lane) },
     })
     if (options.access) this.put({ kind: 'access-read', digest: options.access.users.digest })

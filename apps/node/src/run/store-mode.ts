@@ -86,9 +86,10 @@ export class StoreTransport implements RenewableTransport {
       const listened = await this.#ofPeers.listen()
       const bound = Number(listened.slice(listened.lastIndexOf(':') + 1))
       const url = `${new URL(listened).protocol}//${host.includes(':') ? `[${host}]` : host}:${bound}`
-      this.peerAddress = advertise ?? url
+      // The port serves both protocols, and framed TCP costs the peers less.
+      this.peerAddress = advertise ?? url.replace(/^wss/, 'tls').replace(/^ws/, 'tcp')
       if (advertise === undefined && isLoopback(host)) this.#register.noteLoopback()
-      if (tls !== undefined || isLoopback(host)) return this.peerAddress
+      if (tls !== undefined || isLoopback(host)) return advertise ?? url
       // A service mesh may deliver the connections of peers to loopback.
       this.#ofClients = this.#create('127.0.0.1', bound, this.#ofPeers)
       return await this.#ofClients.listen()

@@ -27,6 +27,8 @@ import type { Access } from '../rights/access.ts'
 
 export type IncarnationOptions = NodeOptions & {
   readonly clientToken: string
+  /** True in the worker thread of an embedded node. */
+  readonly isThreaded?: boolean
   readonly tally?: Tally
   readonly register?: HostRegister | undefined
   readonly access?: Access | undefined

@@ -73,7 +73,6 @@ interface ProgramApi {
   loaded(): void
   ping(): void
   event(event: NodeEvent): void
-  appointed(keys: readonly string[]): void
   warning(warning: CloneableError): void
   stopped(end: StartEnd): void
   fence: NonNullable<NodeOptions['fence']>

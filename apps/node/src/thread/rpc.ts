@@ -18,13 +18,26 @@ export class Rpc<Own extends Methods<Own>, Other extends Methods<Other>> {
   readonly #handlers: Record<string, (...args: unknown[]) => unknown> = {}
   readonly #pending = new Map<number, PromiseWithResolvers<unknown>>()
   #lastId = 0
+  #inTurn = 0
   #closedWith: Error | undefined
 
   constructor(port: MessagePort) {
     this.#port = port
-    // Node.js delivers up to 1,000 messages in a row, including new ones. With a quick other end, handlers that
-    // ran here would starve the timers and sockets of this thread.
-    port.on('message', (message: Message) => setImmediate(() => this.#receive(message)))
+    port.on('message', (message: Message) => this.#onMessage(message))
+  }
+
+  /**
+   * Node.js delivers up to 1,000 messages in a row, including new ones. With a quick other end, their handlers would
+   * starve the timers and sockets of this thread. So only the first message of a turn is handled at once.
+   */
+  #onMessage(message: Message): void {
+    const isFirst = this.#inTurn === 0
+    this.#inTurn += 1
+    setImmediate(() => {
+      this.#inTurn -= 1
+      if (!isFirst) this.#receive(message)
+    })
+    if (isFirst) this.#receive(message)
   }
 
   serve(handlers: Partial<Own>): void {

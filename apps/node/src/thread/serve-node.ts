@@ -4,7 +4,6 @@ import type { createDaemonNode } from '../run/create-node.ts'
 import { withBuffers } from './cloneable.ts'
 import type { Started, StartRequest, ToProgram } from './protocol.ts'
 import { openForExit } from './store-copy.ts'
-import { sendEvents } from './thread-events.ts'
 import { serveSessions } from './thread-sessions.ts'
 import { createThreadStore } from './thread-store.ts'
 
@@ -19,7 +18,7 @@ export async function serveNode(
   const node = await createNode({
     ...withBuffers(options),
     ...(threadStore && { store: threadStore }),
-    onEvent: sendEvents(program),
+    onEvent: (event) => program.notify('event', event),
     ...(hasFence && { fence: (...target) => program.call('fence', ...target) }),
   } as Parameters<typeof createNode>[0])
   void node.stopped.then((end) => program.notify('stopped', end))

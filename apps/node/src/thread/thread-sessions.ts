@@ -11,7 +11,7 @@ import {
 } from '@holdfast/session/internal'
 import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
-import { clearTimeout, setImmediate, setTimeout, sharedNow } from '@holdfast/transport/timers'
+import { clearTimeout, setTimeout, sharedNow } from '@holdfast/transport/timers'
 import { FlushScheduler } from '../gateway/flush-scheduler.ts'
 import { frameOfText, textOfFrame } from './frame-text.ts'
 import type { ToProgram } from './protocol.ts'
@@ -59,10 +59,9 @@ class ThreadSession {
   constructor(port: SessionPort, send: (frame: Uint8Array) => void, keepalive?: Keepalive) {
     this.#port = port
     this.#keepalive = keepalive
-    // Each message wakes the program's thread, so the answers from all peers' sockets share one.
     this.#flushes = new FlushScheduler(() => {
       for (const frame of this.#writer.encode(this.#unsent.splice(0))) send(frame)
-    }, setImmediate)
+    })
   }
 
   listen(): void {

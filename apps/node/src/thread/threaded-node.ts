@@ -24,7 +24,6 @@ import { serveStore } from './program-store.ts'
 import type { ToThread } from './protocol.ts'
 import { Rpc } from './rpc.ts'
 import { startWorker } from './start-worker.ts'
-import { receiveEvents } from './thread-events.ts'
 
 type Options = NodeOptions | StoreNodeOptions
 
@@ -93,8 +92,8 @@ class ThreadedNode implements LocalNode {
     this.#ports = new ProgramPorts(thread)
     worker.on('error', (error) => this.#onCrash(error))
     worker.once('exit', (code) => this.#onCrash(new Error(`exit code ${code}`)))
-    receiveEvents(thread, (event) => this.#onEvent(event))
     thread.serve({
+      event: (event) => this.#onEvent(event),
       stopped: (end) => this.#onStopped(end),
       // Any other result means `node`, and might not be cloneable.
       fence: async (...target) =>

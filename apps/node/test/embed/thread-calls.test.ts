@@ -4,7 +4,6 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { serveStore } from '../../src/thread/program-store.ts'
 import { createProxyStore } from '../../src/thread/proxy-store.ts'
 import { Rpc } from '../../src/thread/rpc.ts'
-import { receiveEvents, sendEvents } from '../../src/thread/thread-events.ts'
 
 function newChannel() {
   const channel = new MessageChannel()
@@ -26,18 +25,6 @@ test('a node that answers at once does not starve the event loop of its program'
     thread.notify('events')
   })
   expect(handled).toBeLessThan(5)
-})
-
-test('the events of new names share a message, and all events keep their order', async () => {
-  const { port1, port2 } = newChannel()
-  const post = vi.spyOn(port2, 'postMessage')
-  const appointed = (key: string) => ({ kind: 'locks', fact: { kind: 'appointed', key } })
-  const sent = [appointed('a'), appointed('b'), { kind: 'authority-lost' }, appointed('c')]
-  const received: unknown[] = []
-  receiveEvents(new Rpc(port1), (event) => received.push(event))
-  sent.forEach(sendEvents(new Rpc(port2)))
-  await expect.poll(() => received).toEqual(sent)
-  expect(post).toHaveBeenCalledTimes(3)
 })
 
 test('the store of a blocked program fails early once, and gets no backlog of calls', async () => {

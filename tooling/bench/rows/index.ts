@@ -16,6 +16,7 @@ import { optionRows } from './options.ts'
 import { reclaimRows } from './reclaim.ts'
 import { recoveryRows } from './recovery.ts'
 import { remoteRows } from './remote.ts'
+import { replicaMemoryRows } from './replica-memory.ts'
 import { replicaRows } from './replicas.ts'
 import { rightsRows } from './rights.ts'
 import { scaleRows } from './scale.ts'
@@ -57,6 +58,7 @@ export const rows: readonly Row[] = [
   ...storeRows,
   ...ticketRows,
   ...replicaRows,
+  ...replicaMemoryRows,
   ...clusterRows,
   ...agentRows,
   ...memoryRows,

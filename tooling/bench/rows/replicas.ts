@@ -1,14 +1,11 @@
 /** Three replicas of a service on one PostgreSQL: with a node in each, or with advisory locks. */
-import { existsSync } from 'node:fs'
 import { compared, interleave, type Round, warmAndFirst } from '../measure/compare.ts'
-import { type Finding, type MeasureOptions, NotMeasured, type Row } from '../measure/row.ts'
+import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { FIRST_MS, warmFromCold, warmUpPairs } from '../measure/warm-up.ts'
 import { startPostgres } from '../peers/postgres.ts'
 import { startChild } from '../sides/start-child.ts'
 
 const IN_FLIGHT = 16
-const THREAD_MIB = 30
-const BUILT = new URL('../../publish/dist/holdfast/', import.meta.url)
 
 export const replicaRows: readonly Row[] = [
   {
@@ -24,13 +21,6 @@ export const replicaRows: readonly Row[] = [
     against: 'PostgreSQL advisory locks',
     atLeast: 2.5,
     measure: (options) => measure('no-thread', options),
-  },
-  {
-    name: 'thread-memory',
-    what: 'the RSS that the worker thread of an embedded node adds, idle or busy',
-    against: `${THREAD_MIB} MiB`,
-    atMost: 1,
-    measure: measureThreadMemory,
   },
 ]
 
@@ -52,24 +42,4 @@ async function measure(side: string, { forMs }: MeasureOptions): Promise<Finding
   const pairs = 3 * warmUpPairs(IN_FLIGHT)
   const first = compared(await warmFromCold(own, pairs), await warmFromCold(other, pairs))
   return warmAndFirst(await interleave(own, other, forMs), first, FIRST_MS)
-}
-
-async function measureThreadMemory({ forMs }: MeasureOptions): Promise<Finding> {
-  if (!existsSync(new URL('library/node.js', BUILT)))
-    throw new NotMeasured('the package is not built: run `pnpm tarballs FOLDER`')
-  await using server = await startPostgres()
-  const rssWith = async (thread: boolean): Promise<Record<'idle' | 'busy', number>> => {
-    await using replica = startChild(
-      'packed-replica',
-      BUILT.href,
-      server.port,
-      `${thread}`,
-      forMs / 2,
-    )
-    return { idle: Number(await replica.receive()), busy: Number(await replica.receive()) }
-  }
-  const [without, threaded] = [await rssWith(false), await rssWith(true)]
-  const [idle, busy] = [threaded.idle - without.idle, threaded.busy - without.busy]
-  const detail = `${Math.round(idle)} MiB idle, ${Math.round(busy)} MiB busy`
-  return { ratio: Math.max(idle, busy) / THREAD_MIB, detail, cells: { Holdfast: detail } }
 }

@@ -340,8 +340,7 @@ export class ProgramChecker {
       throw new Violation('programs', `${program} ${what} for a wrong reason: ${error}`)
     }
     // The loss of a lock was judged when its signal aborted.
-    const lost = LockLostError.find(error)
-    if ([lost, lost?.cause].some((one) => this.#judged.has(one ?? {}))) return
+    if (this.#judged.has(LockLostError.find(error) ?? {})) return
     if (this.#isExplained(process, error, call)) return
     const faults = this.faults.describe(program, call.since)
     throw new Violation('programs', `${program} ${what} after ${faults}: ${error}`)

@@ -16,20 +16,28 @@ export const replicaRows: readonly Row[] = [
     measure: (options) => measure('holdfast', options),
   },
   {
+    name: 'replicas-recurring',
+    what: 'the same with `request` on 10,000 names that all replicas share',
+    against: 'PostgreSQL advisory locks',
+    atLeast: 2,
+    measure: (options) => measure('holdfast', options, 10_000),
+  },
+  {
     name: 'replicas-no-thread',
-    what: 'the same with `thread: false`',
+    what: '`replicas` with `thread: false`',
     against: 'PostgreSQL advisory locks',
     atLeast: 2.5,
     measure: (options) => measure('no-thread', options),
   },
 ]
 
-async function measure(side: string, { forMs }: MeasureOptions): Promise<Finding> {
+/** With no `shared` names, each pair has a new one. */
+async function measure(side: string, { forMs }: MeasureOptions, shared = 0): Promise<Finding> {
   await using server = await startPostgres()
   await using sides = new AsyncDisposableStack()
   const start = async (system: string): Promise<Round> => {
     const replicas = [1, 2, 3].map((number) =>
-      sides.use(startChild('replica', system, server.port, number, IN_FLIGHT)),
+      sides.use(startChild('replica', system, server.port, number, IN_FLIGHT, shared)),
     )
     const receiveAll = (): Promise<string[]> => Promise.all(replicas.map((one) => one.receive()))
     await receiveAll()

@@ -1,7 +1,7 @@
 /**
- * A service replica that locks fresh names. Arguments: the system to measure, PostgreSQL's port, the replica
- * number, and the calls in flight. For each duration that it receives, it runs that long and reports its
- * pairs per second.
+ * A service replica. Arguments: the system to measure, PostgreSQL's port, the replica number, the calls in flight,
+ * and how many names the replicas share, or 0 for new ones. For each duration that it receives, it runs that long and
+ * reports its pairs per second.
  */
 import { embed } from '@holdfast/node'
 import { postgres } from '@holdfast/store-postgres'
@@ -10,8 +10,9 @@ import { openPostgresLocks, type PostgresLocks } from '../peers/postgres.ts'
 import { receive, report } from './this-side.ts'
 
 const [system = '', ...numbers] = process.argv.slice(2)
-const [port = 0, replica = 0, inFlight = 0] = numbers.map(Number)
+const [port = 0, replica = 0, inFlight = 0, shared = 0] = numbers.map(Number)
 const FIRST_NAME = replica * 200_000_000
+const sharedName = (): number => Math.floor(Math.random() * shared)
 
 async function embedded(): Promise<Pair> {
   const store = postgres(`postgres://postgres@127.0.0.1:${port}/postgres`)
@@ -23,6 +24,8 @@ async function embedded(): Promise<Pair> {
   })
   await cluster.ready()
   const space = cluster.lockspace('bench')
+  if (shared > 0)
+    return () => space.request(`order/${sharedName()}`, { timeoutMs: 5_000 }, async () => undefined)
   return onNewNames(async (number) => {
     const lock = await space.acquire(`order/${number}`, { timeoutMs: 5_000 })
     await lock.unlock()
@@ -34,7 +37,7 @@ async function advisory(): Promise<Pair> {
   let last = FIRST_NAME
   return async (lane) => {
     last += 1
-    const [locks, key] = [pool[lane] as PostgresLocks, last]
+    const [locks, key] = [pool[lane] as PostgresLocks, shared > 0 ? sharedName() : last]
     await locks.lock(key)
     await locks.unlock(key)
   }

@@ -5,7 +5,7 @@ import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { isBuiltin } from 'node:module'
 import { dirname, join, posix, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { build } from 'esbuild'
+import { build, transform } from 'esbuild'
 import { librariesOf, licenceOf, NOTICES, noticesOf } from './notices.mjs'
 
 /** Two folders deep, as the module that reads `package.json` by its own address. */
@@ -88,17 +88,36 @@ export async function writeThreadCode(folder, thread, preloads = []) {
   const { version } = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'))
   const options = {
     format: 'iife',
-    minify: true,
+    minifySyntax: true,
     // That option renames each closure whenever one is made, which costs time in each call.
     keepNames: false,
     nodePaths: [FOLDER_WITH_PG],
     external: ['pg-native', 'pg-cloudflare'],
     plugins: [withoutRequire, withRelease(version)],
   }
-  const { code, libraries } = await bundle(folder, entry, options)
+  const { code, libraries } = await bundle(folder, entry, options, minify)
   const file = join(folder, dirname(thread), 'thread-code.js')
-  await replace(file, `export const THREAD_CODE = ${JSON.stringify(code)}\n`)
+  await replace(file, `export const threadCode = () => ${JSON.stringify(inLatin1(code))}\n`)
   return libraries
+}
+
+/**
+ * A bundle that esbuild minifies in the same pass has each module in an arrow function. V8 builds the syntax trees of all
+ * those at once, and the thread keeps that memory. Otherwise each module is a method, which V8 skips until it runs.
+ * @type {(code: string) => Promise<string>}
+ */
+async function minify(code) {
+  const withoutPaths = code.replace(/\b(__esm|__commonJS)\(\{\n *".*"\(/g, '$1({ _(')
+  return (await transform(withoutPaths, { minify: true })).code
+}
+
+/**
+ * One character beyond Latin-1 doubles the size of a string in V8. esbuild leaves them in regular expressions and comments.
+ * @type {(code: string) => string}
+ */
+function inLatin1(code) {
+  const escaped = (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`
+  return code.replace(/[\u0100-\uffff]/g, escaped)
 }
 
 /**
@@ -139,8 +158,8 @@ export function bundleCommonJs(folder, modules, options) {
   })
 }
 
-/** @type {(folder: string, contents: string, options: object) => Promise<{ code: string, libraries: string[] }>} */
-async function bundle(folder, contents, options) {
+/** @type {(folder: string, contents: string, options: object, finish?: typeof minify) => Promise<{ code: string, libraries: string[] }>} */
+async function bundle(folder, contents, options, finish = async (code) => code) {
   const { outputFiles, metafile } = await build({
     stdin: { contents, resolveDir: folder },
     absWorkingDir: folder,
@@ -158,7 +177,7 @@ async function bundle(folder, contents, options) {
   // Bundlers keep such comments, so the licences follow the code into a user's bundle.
   const licences = libraries.map((library) => `/*! ${licenceOf(library)}\n*/\n`)
   if (paths.some((path) => path.endsWith(WS_COPY))) libraries.push(WS)
-  return { code: [outputFiles[0].text, ...licences].join(''), libraries }
+  return { code: [await finish(outputFiles[0].text), ...licences].join(''), libraries }
 }
 
 /** Another pack or a test may read the file meanwhile. @type {(file: string, text: string) => Promise<void>} */

@@ -3,10 +3,10 @@
  * hundreds of modules than on running them.
  */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
-import { dirname, join, relative, sep } from 'node:path'
+import { basename, dirname, join, relative, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
-import { bundleCommonJs } from './bundles.mjs'
+import { bundleCommonJs, THREADS } from './bundles.mjs'
 
 /** Only some programs load these libraries, and those find them in a `node_modules`. */
 export const UNBUNDLED = ['@prometheus-io/client', 'cross-spawn']
@@ -19,35 +19,41 @@ export const COMMAND = 'node_modules/@holdfast/cli/dist/main.js'
  * @type {(content: string, entries: Record<string, string>) => Promise<void>}
  */
 export async function writeLibrary(content, entries) {
-  await writeNodeThread(content)
-  const plugins = [nodeThreadOutside, wholeClient]
+  await writeThreads(content)
+  const plugins = [threadsOutside, wholeClient]
   await writeFolder(content, 'library', { entryPoints: entries, plugins })
-  const options = { external: OUTSIDE, plugins: [versionCheckOutside, nodeThreadOutside] }
+  const options = { external: OUTSIDE, plugins: [versionCheckOutside, threadsOutside] }
   const { code } = await bundleCommonJs(content, Object.values(entries), options)
   await writeFile(join(content, 'library/all.cjs'), code)
 }
 
 /**
- * Both module formats share the text of the node's thread. As JSON it is in memory only once, because V8 keeps
+ * Both module formats share the text of each thread. As JSON it is in memory only once, because V8 keeps
  * the source of a script. @type {(content: string) => Promise<void>}
  */
-async function writeNodeThread(content) {
-  const file = join(content, 'node_modules/@holdfast/node/dist/thread/thread-code.js')
-  const { THREAD_CODE } = await import(pathToFileURL(file).href)
-  await writeFile(join(content, 'node-thread.json'), JSON.stringify({ code: THREAD_CODE }))
-  const module = "exports.THREAD_CODE = require('./node-thread.json').code\n"
-  await writeFile(join(content, 'node-thread.cjs'), module)
+async function writeThreads(content) {
+  for (const [name, entry] of Object.entries(THREADS)) {
+    const file = join(content, 'node_modules', name, dirname(entry), 'thread-code.js')
+    const { threadCode } = await import(pathToFileURL(file).href)
+    const json = JSON.stringify({ code: threadCode() })
+    await writeFile(join(content, `${basename(name)}-thread.json`), json)
+  }
+  // Few programs start the client's thread.
+  const ofClient = "exports.threadCode = () => require('./client-thread.json').code\n"
+  await writeFile(join(content, 'client-thread.cjs'), ofClient)
+  // The node's thread may first start at the exit, when a deploy has replaced the files.
+  const ofNode = "const { code } = require('./node-thread.json')\nexports.threadCode = () => code\n"
+  await writeFile(join(content, 'node-thread.cjs'), ofNode)
 }
 
 /** @type {import('esbuild').Plugin} */
-const nodeThreadOutside = {
-  name: 'node-thread-outside',
+const threadsOutside = {
+  name: 'threads-outside',
   setup({ onResolve }) {
-    onResolve({ filter: /thread-code\.js$/ }, ({ importer }) =>
-      /@holdfast.node.dist/.test(importer)
-        ? { path: '../node-thread.cjs', external: true }
-        : undefined,
-    )
+    onResolve({ filter: /thread-code\.js$/ }, ({ importer }) => {
+      const name = /@holdfast.(node|client).dist/.exec(importer)?.[1]
+      return name && { path: `../${name}-thread.cjs`, external: true }
+    })
   },
 }
 

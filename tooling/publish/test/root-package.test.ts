@@ -50,6 +50,13 @@ test('it has at most 15 MB, with its libraries and the manual', () => {
   expect(bytes).toBeLessThanOrEqual(15e6)
 })
 
+test.each(['node', 'client'])("the text of the %s's thread needs little memory", (name) => {
+  const { code } = JSON.parse(read(join(content, `${name}-thread.json`)))
+  expect(code.match(/[\u0100-\uffff]/g)).toBeNull()
+  const modulesAsMethods = code.match(/\(\{_\(/g) ?? []
+  expect(modulesAsMethods.length).toBeGreaterThan(100)
+})
+
 test('its notice lists each library in it', () => {
   const found = librariesIn(installed)
   expect(found).toEqual(expect.arrayContaining(['zod', 'core-js']))

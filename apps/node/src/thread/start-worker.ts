@@ -1,6 +1,6 @@
 import { isMainThread, type MessagePort, Worker } from 'node:worker_threads'
 import { threadFlags } from '@holdfast/client/internal'
-import { THREAD_CODE } from './thread-code.ts'
+import { threadCode } from './thread-code.ts'
 
 export interface WorkerData {
   readonly port: MessagePort
@@ -20,7 +20,7 @@ export function startWorker(port: MessagePort): Worker {
   if ('bun' in process.versions || 'deno' in process.versions)
     throw new Error('the runtime is not Node.js')
   // With `--input-type`, which a thread inherits, it cannot start from a file.
-  return new Worker(THREAD_CODE, {
+  return new Worker(threadCode(), {
     eval: true,
     name: 'holdfast node',
     // A thread within a thread inherits the tracking of descriptors.

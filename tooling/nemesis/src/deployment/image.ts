@@ -20,7 +20,7 @@ export async function buildReplica(folder: string, entry = 'replica.ts'): Promis
 async function bundle(entry: string, format: 'iife' | 'esm', thread: string): Promise<string> {
   const setup = ({ onLoad }: PluginBuild): void => {
     onLoad({ filter: /node.src.thread.thread-code\.ts$/ }, () => ({
-      contents: `export const THREAD_CODE = ${JSON.stringify(thread)}`,
+      contents: `export const threadCode = () => ${JSON.stringify(thread)}`,
     }))
     onLoad({ filter: /ws-library\.ts$/ }, () => ({
       contents: "export const wsLibrary = () => require('ws')",

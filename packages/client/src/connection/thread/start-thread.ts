@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import { caSender } from '@holdfast/driver/internal'
 import { warnOfFallback } from '../../base/fallback-warning.ts'
-import { THREAD_CODE } from './thread-code.ts'
+import { threadCode } from './thread-code.ts'
 import { threadFlags } from './thread-flags.ts'
 
 /** All sessions of the process share one thread. */
@@ -58,6 +58,7 @@ function threadScript(url = ''): string {
   if (file !== url && file.startsWith('file:') && existsSync(new URL(file))) {
     return `import(${JSON.stringify(file)})`
   }
-  if (THREAD_CODE !== undefined) return THREAD_CODE
+  const code = threadCode()
+  if (code !== undefined) return code
   throw new Error('its file is missing: tell your bundler that @holdfast/client is external')
 }

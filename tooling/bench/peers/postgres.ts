@@ -24,7 +24,7 @@ export interface PostgresLocks {
   unlock(key: number): Promise<unknown>
 }
 
-async function connect(port: number): Promise<pg.Client> {
+export async function connectToPostgres(port: number): Promise<pg.Client> {
   const client = new pg.Client({ host: '127.0.0.1', port, user: USER, database: USER })
   // The benchmark ends the server while connections are open.
   client.on('error', () => undefined)
@@ -34,7 +34,7 @@ async function connect(port: number): Promise<pg.Client> {
 
 /** Advisory locks of one session, which is one connection. */
 export async function openPostgresLocks(port: number): Promise<PostgresLocks> {
-  const client = await connect(port)
+  const client = await connectToPostgres(port)
   const lock = { name: 'lock', text: 'select pg_advisory_lock($1)' }
   const unlock = { name: 'unlock', text: 'select pg_advisory_unlock($1)' }
   return {
@@ -45,7 +45,7 @@ export async function openPostgresLocks(port: number): Promise<PostgresLocks> {
 
 /** A job table with this backlog. The result inserts a job and deletes it, on one connection for each lane. */
 export async function openJobTable(port: number, lanes: number, backlog: number): Promise<Pair> {
-  const pool = await Promise.all(Array.from({ length: lanes }, () => connect(port)))
+  const pool = await Promise.all(Array.from({ length: lanes }, () => connectToPostgres(port)))
   await pool[0]?.query(`create table jobs (name text primary key, expires timestamptz not null);
     insert into jobs select 'waiting/' || n, now() from generate_series(1, ${backlog}) as n`)
   const insert = { name: 'insert', text: "insert into jobs values ($1, now() + '1 hour')" }

@@ -27,6 +27,8 @@ interface Pending {
   /** An upper bound for the size of these locks. */
   bytes: number
   member: NodeId
+  /** The members to ask, in order. */
+  readonly members: readonly NodeId[]
   partial: boolean
   /** Consecutive replies that had no lock but offered to continue. */
   empty: number
@@ -73,7 +75,8 @@ export class QueryRequester {
       this.#refuse({ session, call }, wanted)
       return
     }
-    const member = wanted.isHere ? view.self : this.#memberFrom(wanted.after?.member ?? 0)
+    const members = this.#membersFor(wanted)
+    const [member] = members
     if (isFull) {
       const reason = `this node makes ${limits.queriesMax} queries already: try again later`
       this.#engine.event(session, refusalOf(call, reason, 'quota'))
@@ -87,6 +90,7 @@ export class QueryRequester {
         locks: [],
         bytes: 0,
         member,
+        members,
         partial: false,
         empty: 0,
       }
@@ -99,9 +103,13 @@ export class QueryRequester {
     this.#engine.event(session, refusalOf(call, reason, isRetryable ? 'changed' : undefined))
   }
 
-  /** The first member with that id or a higher one. */
-  #memberFrom(least: NodeId): NodeId | undefined {
-    return this.#members.find((id) => id >= least)
+  /** A query for one resource begins with its likely masters. A cursor always continues in the order of ids. */
+  #membersFor({ isHere, filter: { key }, after }: ParsedQuery): readonly NodeId[] {
+    const { self } = this.#engine.view
+    if (isHere) return [self]
+    if (key === undefined || after !== undefined)
+      return this.#members.filter((id) => id >= (after?.member ?? 0))
+    return [...new Set([self, this.#engine.directoryOf(rootOf(key)), ...this.#members])]
   }
 
   #ask(pending: Pending, scan: number): void {
@@ -141,10 +149,13 @@ export class QueryRequester {
     this.#proceed(pending, this.#nextCursor(pending, scan))
   }
 
-  #nextCursor({ member, wanted }: Pending, scan: number | undefined): Cursor | undefined {
+  #nextCursor(pending: Pending, scan: number | undefined): Cursor | undefined {
+    const { member, members, wanted, locks } = pending
     if (scan !== undefined) return { member, scan }
-    if (wanted.isHere) return undefined
-    const next = this.#memberFrom(member + 1)
+    // A resource has one master. Only that has locks to report, or a scan to continue.
+    const hasMaster = locks.length > 0 || (wanted.after?.scan ?? 0) > 0
+    if (wanted.filter.key !== undefined && hasMaster) return undefined
+    const next = members[members.indexOf(member) + 1]
     return next === undefined ? undefined : { member: next, scan: 0 }
   }
 

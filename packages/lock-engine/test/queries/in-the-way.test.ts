@@ -60,3 +60,17 @@ test('a label stays with its lock through a conversion and a takeover', () => {
   world.kill(1)
   expect(inTheWayOf({ mode: 'PR' })).toEqual(['nightly report'])
 })
+
+test.each([
+  [3, []],
+  [4, [4]],
+])('a query at node 3 for a resource of node %i asks %j', (master, expected) => {
+  const asked = []
+  const onSend = (_, to, message) => message.kind === 'query-ask' && asked.push(to.id)
+  const world = new World({ nodes: 5, onSend })
+  const name = nameIndexedBy(4, 5)
+  world.hold(world.session(master), name, 'EX', { range: range(0, 9) })
+  const filter = { resource: { space: 'test', name } }
+  expect(world.ask(world.session(3), { filter })).toHaveLength(1)
+  expect(asked).toEqual(expected)
+})

@@ -399,7 +399,7 @@ class Engine implements LockEngine {
 
   countOrphans(): number {
     const { holders, masters } = this.#tables
-    return holders.registry.orphans.size + masters.placeholders.mastered().length
+    return holders.registry.orphans.size + masters.placeholders.tally.total
   }
 
   placeOf(session: number, lock: number): LockSummary | undefined {

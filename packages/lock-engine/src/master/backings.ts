@@ -34,24 +34,66 @@ export interface Backing {
   lock?: MasterCopy | undefined
 }
 
+/**
+ * Divides the backings of a resource at its master, so that a grant pass visits only those that may need a change.
+ * A backing is *settled* while its lock is on the resource, and it has no placeholder.
+ */
+export class Settlement {
+  readonly resource: Resource
+  readonly unsettled: Set<Backing>
+  readonly settled: Map<MasterCopy, readonly Backing[]> = new Map()
+
+  constructor(resource: Resource, backings: Iterable<Backing>) {
+    this.resource = resource
+    this.unsettled = new Set(backings)
+    resource.settlement = this
+  }
+
+  settle(backing: Backing, lock: MasterCopy): void {
+    this.unsettled.delete(backing)
+    this.settled.set(lock, [...(this.settled.get(lock) ?? []), backing])
+  }
+
+  /** Call this when the lock leaves its queue, and before one of its backings gets another lock. */
+  unsettle(lock: MasterCopy): void {
+    for (const backing of this.settled.get(lock) ?? []) this.unsettled.add(backing)
+    this.settled.delete(lock)
+  }
+}
+
 export class Backings {
   readonly byName: Map<string, Backing> = new Map()
-  readonly #byKey = new Map<ResourceKey, Set<Backing>>()
+  readonly #byKey = new Map<ResourceKey, { readonly all: Set<Backing>; settlement?: Settlement }>()
   readonly #routes: Routes<MasterCopy>
 
   constructor(routes: Routes<MasterCopy>) {
     this.#routes = routes
   }
 
-  on({ key }: Resource): ReadonlySet<Backing> | undefined {
-    return this.#byKey.size === 0 ? undefined : this.#byKey.get(key)
+  has(key: ResourceKey): boolean {
+    return this.#byKey.size > 0 && this.#byKey.has(key)
   }
 
-  add(name: string, reserved: Reserved): Backing {
+  /** `undefined` for a resource without backings. On a resource that was made anew, none is settled. */
+  on(resource: Resource): Settlement | undefined {
+    const entry = this.#byKey.size === 0 ? undefined : this.#byKey.get(resource.key)
+    if (entry !== undefined && entry.settlement?.resource !== resource)
+      entry.settlement = new Settlement(resource, entry.all)
+    return entry?.settlement
+  }
+
+  add(name: string, reserved: Reserved, view: EngineView): Backing {
     const backing = this.byName.get(name) ?? { name, reservations: new Set() }
+    const entry = this.#byKey.get(reserved.key) ?? { all: new Set() }
     backing.reservations.add(reserved)
     this.byName.set(name, backing)
-    this.#byKey.set(reserved.key, (this.#byKey.get(reserved.key) ?? new Set()).add(backing))
+    this.#byKey.set(reserved.key, entry)
+    if (entry.settlement !== undefined && !entry.all.has(backing)) {
+      const { resource } = entry.settlement
+      backing.lock ??= this.#routedOn(resource, name) ?? findRecent(resource, reserved.claim, view)
+      entry.settlement.unsettled.add(backing)
+    }
+    entry.all.add(backing)
     return backing
   }
 
@@ -59,39 +101,74 @@ export class Backings {
     backing.reservations.delete(reserved)
     if (backing.reservations.size > 0) return
     this.byName.delete(backing.name)
-    this.#byKey.get(reserved.key)?.delete(backing)
-    if (this.#byKey.get(reserved.key)?.size === 0) this.#byKey.delete(reserved.key)
+    const entry = this.#byKey.get(reserved.key)
+    if (backing.lock !== undefined) entry?.settlement?.unsettle(backing.lock)
+    entry?.settlement?.unsettled.delete(backing)
+    entry?.all.delete(backing)
+    if (entry?.all.size === 0) this.#byKey.delete(reserved.key)
   }
 
-  /** Updates the `lock` of each backing. A copy may be new: after a takeover, or as an inherited orphan. */
-  findLocks(resource: Resource, view: EngineView): void {
-    const all = [...(this.on(resource) ?? [])]
-    const missing = all.filter(({ lock }) => lock?.resource !== resource || !lock.placed)
-    if (missing.length === 0) return
-    const found = new Set(all.map(({ lock }) => lock))
-    const holders = Map.groupBy(
-      [...resource.wholeHolders(), ...resource.parts].filter(
-        (copy) => !isPlaceholder(copy) && (!found.has(copy) || !isOrphan(copy)),
-      ),
-      (copy) => kindOf(copy, view),
-    )
-    for (const backing of missing) {
-      const [id = '', number] = backing.name.split('#')
-      // This also finds a request that its client has repeated, which must not wait for itself.
-      const routed = this.#routes.find({ id, number: Number.POSITIVE_INFINITY }, Number(number))
-      const kinds = [
-        backing.name,
-        ...[...backing.reservations].map((one) => kindOfClaim(one.claim)),
-      ]
+  /**
+   * Updates the `lock` of each unsettled backing. A copy may be new: after a takeover, or as an inherited orphan.
+   * `isEnding` spares the search among all holders.
+   */
+  findLocks(
+    settlement: Settlement,
+    view: EngineView,
+    isEnding: (backing: Backing) => boolean,
+  ): void {
+    const { resource, unsettled } = settlement
+    let holders: Map<string, MasterCopy[]> | undefined
+    const search = (backing: Backing): MasterCopy | undefined => {
+      holders ??= holdersByKind(settlement, view)
+      return [backing.name, ...[...backing.reservations].map((one) => kindOfClaim(one.claim))]
+        .map((kind) => holders?.get(kind))
+        .find((list) => list?.length)
+        ?.pop()
+    }
+    for (const backing of unsettled) {
+      if (isOn(resource, backing.lock)) continue
       backing.lock =
-        routed?.resource === resource && routed.placed
-          ? routed
-          : kinds
-              .map((kind) => holders.get(kind))
-              .find((list) => list?.length)
-              ?.pop()
+        this.#routedOn(resource, backing.name) ?? (isEnding(backing) ? undefined : search(backing))
     }
   }
+
+  /** This also finds a request that its client has repeated, which must not wait for itself. */
+  #routedOn(resource: Resource, name: string): MasterCopy | undefined {
+    const [id = '', number] = name.split('#')
+    const routed = this.#routes.find({ id, number: Number.POSITIVE_INFINITY }, Number(number))
+    return isOn(resource, routed) ? routed : undefined
+  }
+}
+
+function isOn(resource: Resource, copy: MasterCopy | undefined): boolean {
+  return copy?.resource === resource && copy.placed
+}
+
+/** The lock of a new backing has just been granted, so it is near the tail of its queue. */
+function findRecent(
+  { granted, parts }: Resource,
+  { backs, range }: ReservedClaim,
+  view: EngineView,
+): MasterCopy | undefined {
+  let copy: MasterCopy | undefined = (range === undefined ? granted : parts).last
+  const number = Number(backs?.split('#')[1])
+  while (copy && (copy.sessionLock !== number || kindOf(copy, view) !== backs)) copy = copy.before
+  return copy
+}
+
+/** Leaves out the orphans that have a backing. */
+function holdersByKind(
+  { resource, settled, unsettled }: Settlement,
+  view: EngineView,
+): Map<string, MasterCopy[]> {
+  const found = new Set([...settled.keys(), ...[...unsettled].map(({ lock }) => lock)])
+  return Map.groupBy(
+    [...resource.wholeHolders(), ...resource.parts].filter(
+      (copy) => !isPlaceholder(copy) && (!found.has(copy) || !isOrphan(copy)),
+    ),
+    (copy) => kindOf(copy, view),
+  )
 }
 
 /** An orphan loses its name when it moves. But orphans with the same claim are interchangeable. */

@@ -28,15 +28,19 @@ import type { MasterServices } from './master-services.ts'
 import { newCopy } from './new-copy.ts'
 import { grantInPlaceOf } from './operations.ts'
 import { anybody, wantedBy } from './orphans.ts'
-import type { MasterCopy, Resource } from './resource.ts'
+import type { MasterCopy, Resource, Tree } from './resource.ts'
 import type { Routes } from './routes.ts'
 import { isOrphan, isPlaceholder, noteSurvival } from './survival.ts'
+import { Tally } from './tally.ts'
 
 export class Placeholders {
   readonly byId: Map<string, Reserved> = new Map()
   /** The reservations that this node wants the cluster to end. They can no longer be redeemed here. */
   readonly unwanted: Set<string> = new Set()
   readonly backings: Backings
+  /** Counts the placeholders in the trees that this node masters. */
+  readonly tally: Tally<Tree> = new Tally()
+  /** The tickets and markers. */
   readonly #byKey = new Map<ResourceKey, Set<Reserved>>()
   readonly #master: MasterServices
 
@@ -46,14 +50,15 @@ export class Placeholders {
   }
 
   has(key: ResourceKey): boolean {
-    return this.#byKey.size > 0 && this.#byKey.has(key)
+    return (this.#byKey.size > 0 && this.#byKey.has(key)) || this.backings.has(key)
   }
 
   add(reserved: Reserved): void {
     const { id, key, claim } = reserved
-    if (claim.backs !== undefined) reserved.backing = this.backings.add(claim.backs, reserved)
+    if (claim.backs !== undefined)
+      reserved.backing = this.backings.add(claim.backs, reserved, this.#master.view)
+    else this.#byKey.set(key, (this.#byKey.get(key) ?? new Set()).add(reserved))
     this.byId.set(id, reserved)
-    this.#byKey.set(key, (this.#byKey.get(key) ?? new Set()).add(reserved))
   }
 
   /** Returns the resource, if this node masters it. */
@@ -65,6 +70,7 @@ export class Placeholders {
     if (this.#byKey.get(key)?.size === 0) this.#byKey.delete(key)
     if (reserved.backing !== undefined) this.backings.remove(reserved.backing, reserved)
     const copy = placeholderOf(reserved)
+    this.#assign(reserved, undefined)
     if (copy === undefined) return undefined
     const { resource } = copy
     resource.end(copy)
@@ -78,30 +84,40 @@ export class Placeholders {
   place(resource: Resource): void {
     if (!this.has(resource.key)) return
     for (const reserved of this.#byKey.get(resource.key) ?? []) {
-      if (reserved.backing === undefined && reserved.copy?.resource !== resource)
-        reserved.copy = this.#create(resource, reserved)
+      if (reserved.copy?.resource !== resource)
+        this.#assign(reserved, this.#create(resource, reserved))
     }
     if (this.settle(resource)) this.#master.passAgain(resource, [undefined])
   }
 
   /** Gives each backing whose lock is missing one placeholder. Returns true if it has removed one. */
   settle(resource: Resource): boolean {
-    const backings = this.backings.on(resource)
-    if (backings === undefined) return false
-    this.backings.findLocks(resource, this.#master.view)
+    const settlement = this.backings.on(resource)
+    if (settlement === undefined || settlement.unsettled.size === 0) return false
+    const isEnding = ({ reservations }: Backing): boolean =>
+      [...reservations].every(({ id, copy }) => this.unwanted.has(id) && copy === undefined)
+    this.backings.findLocks(settlement, this.#master.view, isEnding)
     let hasRemoved = false
-    for (const { lock, reservations } of backings) {
+    for (const backing of [...settlement.unsettled]) {
+      const { lock, reservations } = backing
       const all = [...reservations]
       const placed = all.find(({ copy }) => copy?.resource === resource)
       const wanted = all.find(({ id }) => !this.unwanted.has(id))
-      if (lock === undefined && placed === undefined && wanted !== undefined)
-        wanted.copy = this.#create(resource, wanted)
+      if (lock !== undefined) settlement.settle(backing, lock)
+      else if (placed === undefined && wanted !== undefined)
+        this.#assign(wanted, this.#create(resource, wanted))
       if (lock === undefined || placed?.copy === undefined) continue
       resource.end(placed.copy)
-      placed.copy = undefined
+      this.#assign(placed, undefined)
       hasRemoved = true
     }
     return hasRemoved
+  }
+
+  #assign(reserved: Reserved, copy: MasterCopy | undefined): void {
+    if (reserved.copy !== undefined) this.tally.remove(reserved.copy.resource.tree)
+    if (copy !== undefined) this.tally.add(copy.resource.tree)
+    reserved.copy = copy
   }
 
   /** Any unlock ends the backing, also that of an operator or of a session that is gone by now. */
@@ -117,8 +133,11 @@ export class Placeholders {
       noteSurvival(adopter, { inherits: backings.slice(0, inheritsMax).map(({ name }) => name) })
   }
 
+  /** Unsettles them, because the caller is about to change them. */
   #backingsOf(copy: MasterCopy): readonly Backing[] {
-    return [...(this.backings.on(copy.resource) ?? [])].filter(
+    const settlement = this.backings.on(copy.resource)
+    settlement?.unsettle(copy)
+    return [...(settlement?.unsettled ?? [])].filter(
       ({ lock, reservations }) =>
         lock === copy || [...reservations].some((one) => one.copy === copy),
     )
@@ -165,7 +184,7 @@ export class Placeholders {
   orphansFor(request: MasterCopy, redeem: string | undefined): readonly Reserved[] {
     const { resource } = request
     const selector = wantedBy(request, redeem)
-    return [...(this.backings.on(resource) ?? [])]
+    return [...(this.backings.on(resource)?.unsettled ?? [])]
       .flatMap(({ reservations }) => [...reservations])
       .filter(({ id, copy }) => copy?.resource === resource && !this.unwanted.has(id))
       .filter(({ claim }) => selector === anybody || selector === claim.owner)

@@ -124,6 +124,8 @@ export class Resource {
   unlocking: Set<MasterCopy> | undefined
   /** The scans that are partway through the queues: see `lock-walk.ts`. */
   walks: readonly { onRemove(copy: MasterCopy): void }[] | undefined
+  /** Present once a persistent lock was here: see `backings.ts`. */
+  settlement: { unsettle(copy: MasterCopy): void } | undefined
 
   constructor(key: ResourceKey, tree: Tree) {
     this.key = key
@@ -185,6 +187,7 @@ export class Resource {
     copy.placed = false
     copy.version = this.tree.nextVersion()
     this.orphans?.forget(copy)
+    this.settlement?.unsettle(copy)
     if (copy.granted !== undefined) this.held.remove(copy, copy.granted, copy.range)
     const { wanted } = copy
     if (wanted !== undefined) {

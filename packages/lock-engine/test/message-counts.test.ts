@@ -150,7 +150,10 @@ describe('a query over the cluster', () => {
     const world = new Watched(3)
     for (const node of [1, 2, 3]) world.take(node, nameIndexedBy(node, 3), 'NL')
     expect(ask(world, 1)).toHaveLength(4)
-    expect(ask(world, 2, nameIndexedBy(2, 3))).toHaveLength(4)
+    expect(ask(world, 2, 'free')).toHaveLength(4)
+    // The query for one resource ends at its master.
+    expect(ask(world, 2, nameIndexedBy(2, 3))).toHaveLength(0)
+    expect(ask(world, 2, nameIndexedBy(3, 3))).toHaveLength(2)
   })
 
   test('costs two more for each further 40,000 bytes', () => {

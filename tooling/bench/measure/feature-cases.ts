@@ -236,7 +236,9 @@ export const FEATURES: readonly Feature[] = [
   }),
   besideReaders('list', ({ cluster, space }) => {
     const filter = { resource: { space: space.name, name: 'it' } }
-    return async () => await cluster.locks({ filter })
+    return async () => {
+      for await (const _ of cluster.locks({ filter }));
+    }
   }),
   onTable('fencedRow', (...terms) => fencedRow(...terms).write({ total: 1 })),
   onTable('sql-update', (client, _, { id }) =>

@@ -12,7 +12,7 @@ import { startDaemons } from './sides/daemons.ts'
 
 const ROUNDS = 5
 /** All rounds of a case and of its plain lock take this share of `--seconds`. */
-const SHARE = 1 / 8
+const SHARE = 1 / 10
 
 type Options = Pick<MeasureOptions, 'forMs' | 'transport'>
 type Start = (parts: AsyncDisposableStack, port: number, options: Options) => Promise<Programs>
@@ -56,6 +56,7 @@ export async function measureFeatures(
   const features = FEATURES.filter(
     ({ name }) => names.length === 0 || names.some((word) => name.startsWith(word)),
   )
+  if (features.length === 0) throw new TypeError(`no feature begins with ${names.join(' or ')}`)
   await using server = await startPostgres()
   const rows: FeatureRow[] = []
   for (const [through, start] of Object.entries(INTERFACES)) {

@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { type Change, compareCheckouts, hasTarget, lineOfChange } from './compare-checkouts.ts'
 import { featureTable, measureFeatures } from './features.ts'
+import { interfaceTable, measureInterfaces } from './interfaces.ts'
 import { measureNames, nameTable } from './measure/names.ts'
 import { measureRanges, rangeTable } from './measure/ranges.ts'
 import type { Row } from './measure/row.ts'
@@ -44,6 +45,8 @@ else if (what === 'names') print(measureNames(forMs), nameTable)
 else if (what === 'tools') print(await measureTools(scale, positionals.slice(1)), toolTable)
 else if (what === 'features')
   print(await measureFeatures(positionals.slice(1), { forMs, transport }), featureTable)
+else if (what === 'interfaces')
+  print(await measureInterfaces(forMs, positionals.slice(1)), interfaceTable)
 else if (what === 'stages') print(await measureStages(forMs), stageTable)
 else if (what === 'machine') print(await measureMachine(forMs), machineTable)
 else if (values.beside === undefined) await measureTable(chosenRows())
@@ -56,7 +59,7 @@ function chosenRows(): readonly Row[] {
   const names = rows.map(({ name }) => name).join(', ')
   if (unknown !== undefined)
     stop(
-      `${unknown} is not measured: there are ${names}; ${[...groups.keys()].join(', ')}, ranges, names, tools, features, stages, machine`,
+      `${unknown} is not measured: there are ${names}; ${[...groups.keys()].join(', ')}, ranges, names, tools, features, interfaces, stages, machine`,
     )
   return rows.filter(({ name }) => what === undefined || asked.includes(name))
 }

@@ -33,8 +33,8 @@ export async function startAgent(address: string): Promise<Agent> {
   return { ...agent, socket }
 }
 
-/** Builds `pairs.go` with the client of the measured checkout, and gives its command. */
-export function goPairs(): readonly string[] {
+/** Builds a program with the client of the measured checkout, and gives its command. */
+export function goPairs(file = 'pairs.go'): readonly string[] {
   const [go, client] = [findProgram('go'), join(ROOT, 'packages/client-go')]
   if (!existsSync(client)) throw new NotMeasured(`${ROOT} has no client for Go`)
   const cwd = makeTempDir()
@@ -42,17 +42,17 @@ export function goPairs(): readonly string[] {
   // By a replacement, the client of every release has the same path.
   const replacement = `require holdfast v0.0.0\nreplace holdfast => ${JSON.stringify(client)}`
   writeFileSync(join(cwd, 'go.mod'), `module pairs\ngo 1.19\n${replacement}\n`)
-  execFileSync(go, ['build', '-o', program, join(import.meta.dirname, 'pairs.go')], { cwd })
+  execFileSync(go, ['build', '-o', program, join(import.meta.dirname, file)], { cwd })
   return [program]
 }
 
-/** The command of `pairs.py`. Debian's redis-py is only known to Debian's Python. */
-export function pythonPairs({ withRedis = false } = {}): readonly string[] {
+/** The command of a program in Python. Debian's redis-py is only known to Debian's Python. */
+export function pythonPairs({ withRedis = false, file = 'pairs.py' } = {}): readonly string[] {
   const hasRedis = (one: string): boolean => spawnSync(one, ['-c', 'import redis']).status === 0
   const first = findProgram('python3')
   const python = withRedis ? [first, '/usr/bin/python3'].find(hasRedis) : first
   if (python === undefined) throw new NotMeasured('redis-py is not installed')
-  return [python, '-B', join(import.meta.dirname, 'pairs.py')]
+  return [python, '-B', join(import.meta.dirname, file)]
 }
 
 export function startPairs(command: readonly string[], agent: Agent): PairsProgram {

@@ -75,3 +75,33 @@ def test_an_interrupt_at_any_point_of_a_with_statement(name):
         if left > 0:
             break
     assert len(errors) > 50
+
+
+def test_the_work_of_a_release_does_not_grow_with_the_other_holders(name):
+    shared = AsyncLock(name, mode="PR")
+
+    async def lines_of_one_block():
+        lines = itertools.count()
+
+        def trace(frame, _event, _argument):
+            if frame.f_code.co_filename.endswith("_reusable.py"):
+                next(lines)
+                return trace
+
+        sys.settrace(trace)
+        try:
+            async with shared:
+                pass
+        finally:
+            sys.settrace(None)
+        return next(lines)
+
+    async def main():
+        alone = await lines_of_one_block()
+        await asyncio.gather(*(shared.acquire() for _ in range(50)))
+        crowded = await lines_of_one_block()
+        for _ in range(50):
+            await shared.release()
+        assert crowded == alone
+
+    asyncio.run(main())

@@ -58,6 +58,8 @@ class _Reusable(Generic[G]):
         )
         #: There are several in a shared mode, and after a loss.
         self._entries: dict[Block, _Entry] = {}
+        #: The latest of them by its `place`, which saves most releases a search.
+        self._latest: dict[int, weakref.ref[Block]] = {}
         #: See `OwnExit`: by the id of a frame that is entering, and then by its block.
         self._exits: dict[int, weakref.ref[Any]] = {}
         self._watches: dict[Block, weakref.ref[Any]] = {}
@@ -98,6 +100,7 @@ class _Reusable(Generic[G]):
         else:
             frame = None
         entry = _Entry(block, held, self._caller(), os.getpid(), frame, place)
+        self._latest[place] = weakref.ref(block)
         self._entries[block] = entry
         if (ref := self._exits.pop(place, None)) and (leave := ref()) and not is_call:
             watch = weakref.ref(leave, lambda _: self._discard(block, entry.held))
@@ -113,23 +116,30 @@ class _Reusable(Generic[G]):
         if held:
             held._claim.loss()
             held._give_up()
-        self._entries.pop(block, None)
+        if entry := self._entries.get(block):
+            self._remove(entry)
         self._watches.pop(block, None)
 
     def _entry(self, frame: FrameType | None = None) -> _Entry:
         """The caller's latest, or else the oldest. Those from before a fork come last."""
-        entries, caller = list(self._entries.copy().values()), self._caller()
-        entries = [entry for entry in entries if entry.pid == os.getpid()] or entries
+        caller, pid, place = self._caller(), os.getpid(), id(frame)
+        # A generator may have moved to another thread.
+        is_resumable = frame and frame.f_code.co_flags & (CO_GENERATOR | CO_ASYNC_GENERATOR)
+        block = ref() if (ref := self._latest.get(place)) else None
+        latest = self._entries.get(block) if block else None
+        if latest and latest.pid == pid and (is_resumable or latest.taker is caller):
+            return latest
+        entries = list(self._entries.copy().values())
+        entries = [entry for entry in entries if entry.pid == pid] or entries
         if not entries:
             raise RuntimeError(f"the lock {self.name!r} is not acquired")
         own = [entry for entry in entries if entry.taker is caller]
-        # A generator may have moved to another thread.
-        is_resumable = frame and frame.f_code.co_flags & (CO_GENERATOR | CO_ASYNC_GENERATOR)
-        here = [entry for entry in (entries if is_resumable else own) if entry.place == id(frame)]
+        here = [entry for entry in (entries if is_resumable else own) if entry.place == place]
         return (here or own or entries[:1])[-1]
 
     def _remove(self, entry: _Entry) -> bool:
         """False if another thread was faster."""
+        self._latest.pop(entry.place, None)
         return self._entries.pop(entry.block, None) is not None
 
 

@@ -46,11 +46,7 @@ function fatalSignalOf(pid: number): number {
 
 /** The target of a process's file descriptor. `undefined` if the system does not expose it. */
 export function openFileOf(pid: number | undefined, descriptor: number): string | undefined {
-  try {
-    return readlinkSync(`/proc/${pid}/fd/${descriptor}`)
-  } catch {
-    return undefined
-  }
+  return attempt(() => readlinkSync(`/proc/${pid}/fd/${descriptor}`))
 }
 
 /**
@@ -85,7 +81,8 @@ interface Stat {
 }
 
 function readStat(process: string): Stat | undefined {
-  const text = read(`/proc/${process}/stat`)?.toString('latin1')
+  // Node.js reads UTF-8 without a buffer of 64 KiB for each file.
+  const text = attempt(() => readFileSync(`/proc/${process}/stat`, 'utf8'))
   if (text === undefined) return undefined
   // The name before these fields is in parentheses, and may itself have some.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
@@ -100,10 +97,14 @@ function readStat(process: string): Stat | undefined {
   }
 }
 
-/** `undefined` when the process has ended, or belongs to another user. */
 function read(path: string): Buffer | undefined {
+  return attempt(() => readFileSync(path))
+}
+
+/** `undefined` when the process has ended, or belongs to another user. */
+function attempt<Result>(look: () => Result): Result | undefined {
   try {
-    return readFileSync(path)
+    return look()
   } catch {
     return undefined
   }

@@ -163,7 +163,9 @@ interface TreeClues {
 function findProcesses({ mark, pipe, root, seen }: TreeClues): readonly number[] {
   const all = listProcesses()
   const found = new Set([process.pid, ...root])
-  for (const { pid, start, isMarked } of all) {
+  // An older process has inherited neither pipe nor mark. The times of `ps` are no numbers, and exclude none.
+  const ownStart = Number(all.find(({ pid }) => pid === process.pid)?.start)
+  for (const { pid, start, isMarked } of all.filter((one) => !(Number(one.start) < ownStart))) {
     const hasPipe = pipe.startsWith('socket:') && openFileOf(pid, PIPE) === pipe
     if (hasPipe || seen.get(pid) === start || isMarked(mark)) found.add(pid)
   }

@@ -150,7 +150,7 @@ function commandCases(space: Lockspace, timed: Timed): readonly Case[] {
       await prepare?.()
       return async () => {
         fresh += 1
-        if (line.includes('held/#')) await space.acquire(`held/${fresh}`)
+        if (line.includes('held/#')) await holdUntilLost(space, `held/${fresh}`)
         return await timed(['holdfast', ...line.replace('#', `${fresh}`).split(' ')])
       }
     }
@@ -181,6 +181,12 @@ function commandCases(space: Lockspace, timed: Timed): readonly Case[] {
       COMMANDS.map((line): Case => [`${name} ${line}`, running(line, prepare), 'run', plain]),
     ),
   ]
+}
+
+/** A revocation waits for the unlock, or else for one lease. */
+async function holdUntilLost(space: Lockspace, name: string): Promise<void> {
+  const lock = await space.acquire(name)
+  lock.signal.addEventListener('abort', () => void lock.unlock().catch(() => undefined))
 }
 
 async function gather(space: Lockspace, crowd: typeof CROWD): Promise<void> {

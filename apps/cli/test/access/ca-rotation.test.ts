@@ -97,10 +97,11 @@ test('the keepalive thread trusts the default CAs of the program', async ({ skip
   const options = { listen: { port: 0 }, clientToken: token, quickStart: true }
   const store = sqlite(join(await folderOfTest(), 'holdfast.db'))
   await using host = await embed({ ...options, store, tls: await trustedByDefault(skip) })
-  await using cluster = await connect(host.embedded.address, { token, sessionTimeoutMs: 0 })
+  await using cluster = await connect(host.embedded.address, { token })
   const lock = await cluster.lockspace('shop').acquire('order')
   await new Promise((resolve) => setTimeout(resolve, 500))
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 6_000)
+  // Longer than the session timeout.
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 13_000)
   await lock.convert('PR')
   expect(lock.held).toBe(true)
 })

@@ -73,7 +73,10 @@ test.each(USES)('%s sends the token only to HOLDFAST_ADDRESS', async (_, use) =>
   await use(address)
   expect(heard.join()).not.toContain(token)
   // A balancer that picks a node for each connection gives both requests to the same one.
-  for (const text of heard) expect(text).toMatch(/authorization: Holdfast\r\n.*Upgrade/is)
+  // A program may exit between the two requests of its standby connection.
+  const upgraded = heard.filter((text) => /Upgrade/i.test(text))
+  expect(upgraded).not.toEqual([])
+  for (const text of upgraded) expect(text).toMatch(/authorization: Holdfast\r\n.*Upgrade/is)
   vi.stubEnv('HOLDFAST_ADDRESS', address)
   await use(address)
   expect(heard.join()).toContain(token)

@@ -53,9 +53,15 @@ function startAlone(folder: string, options: Partial<NodeOptions> = {}): Promise
   return createNode({ name: 'n1', listen: { port: 0 }, dataDir: join(folder, 'n1'), ...options })
 }
 
+/** On a busy machine, a node with the fast timing may lose its lease meanwhile. */
 async function nextToken(node: Node, name = 'orphan'): Promise<bigint | undefined> {
-  await using cluster = await node.connect()
-  return await cluster.lockspace('old').request(name, ({ token }) => token)
+  try {
+    await using cluster = await node.connect()
+    return await cluster.lockspace('old').request(name, ({ token }) => token)
+  } catch (error) {
+    if (!/authority-lost/.test(String(error))) throw error
+    return await nextToken(node, name)
+  }
 }
 
 test.concurrent.for(globSync('*/one-*', { cwd: fixtures }))('%s', async (name, { expect }) => {

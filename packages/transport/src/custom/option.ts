@@ -8,13 +8,13 @@ export type TransportFactory = (identity: PeerIdentity) => Transport | Promise<T
 /** A module whose default export creates a transport from `(identity, options)`. Threads can load it, too. */
 export interface TransportModule {
   /** A path or a package's name, found from the working directory or the main script, or a `file:` URL. */
-  readonly module: string | URL
+  readonly module: string | { readonly href: string }
   /** Anything that `structuredClone` can copy. Default `{}`. */
   readonly options?: unknown
 }
 
 /** A custom transport: a module, with or without options, or a function, which no thread can use. */
-export type TransportOption = TransportModule | string | URL | TransportFactory
+export type TransportOption = TransportModule | TransportModule['module'] | TransportFactory
 
 /** What `resolveTransport` makes of the option. A module in this form means the same in each thread. */
 export type ResolvedTransport =
@@ -37,7 +37,7 @@ export const isTransportOption: Check<TransportOption> = secret(
 export function resolveTransport(given: TransportOption): ResolvedTransport {
   if (typeof given === 'function') return given
   const { module, options = {} } = isName(given) ? { module: given } : (given as TransportModule)
-  const found = locate(String(module))
+  const found = locate(Object(module).href ?? module)
   try {
     return { module: found, options: structuredClone(options) }
   } catch (cause) {

@@ -86,10 +86,9 @@ export class StoreTransport implements RenewableTransport {
       const listened = await this.#ofPeers.listen()
       const bound = Number(listened.slice(listened.lastIndexOf(':') + 1))
       const url = `${new URL(listened).protocol}//${host.includes(':') ? `[${host}]` : host}:${bound}`
-      // The port serves both protocols, and framed TCP costs the peers less.
-      this.peerAddress = advertise ?? url.replace(/^wss/, 'tls').replace(/^ws/, 'tcp')
+      this.peerAddress = advertise ?? url
       if (advertise === undefined && isLoopback(host)) this.#register.noteLoopback()
-      if (tls !== undefined || isLoopback(host)) return advertise ?? url
+      if (tls !== undefined || isLoopback(host)) return this.peerAddress
       // A service mesh may deliver the connections of peers to loopback.
       this.#ofClients = this.#create('127.0.0.1', bound, this.#ofPeers)
       return await this.#ofClients.listen()

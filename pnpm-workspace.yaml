@@ -5,22 +5,21 @@ packages:
 
 # The root names its versions itself, because npm reads its package.json for an install from git.
 catalog:
-  '@bomb.sh/tab': 0.0.23
+  '@bomb.sh/tab': 0.0.24
   '@dagrejs/dagre': 3.1.5
-  '@humanwhocodes/momoa': 3.3.15
-  '@msgpack/msgpack': 3.1.3
+  '@humanwhocodes/momoa': 3.3.16
+  '@msgpack/msgpack': 3.1.5
   '@opentelemetry/api': 1.10.0
-  '@opentelemetry/exporter-trace-otlp-http': 0.302.0
-  '@opentelemetry/instrumentation-pg': 0.79.1
+  '@opentelemetry/exporter-trace-otlp-http': 0.303.0
+  '@opentelemetry/instrumentation-pg': 0.80.0
   '@opentelemetry/sdk-trace-node': 2.12.2
-  '@types/cross-spawn': 6.0.6
   '@types/node-zookeeper-client': 1.1.0
   '@types/pg': 8.23.1
   '@types/proper-lockfile': 4.1.4
   '@types/ws': 8.18.2
-  async-mutex: 0.5.0
+  async-mutex: 0.6.0
   commander: 15.1.0
-  cross-spawn: 7.1.2
+  cross-spawn: 8.0.0
   dd-trace: 6.24.0
   docsify: 5.1.0
   esbuild: 0.28.2
@@ -34,19 +33,20 @@ catalog:
   pg: 8.23.1
   picocolors: 1.1.1
   playwright-core: 1.66.1
-  prismjs: 1.30.0
+  prismjs: 1.30.1
   '@prometheus-io/client': 0.16.1
   proper-lockfile: 4.1.2
-  redis-semaphore: ^5.8.0
+  redis-semaphore: ^6.0.0
   redlock: 5.0.0-beta.2
-  string-width: 8.3.0
+  string-width: 9.0.0
+  # typedoc works with TypeScript up to 6.0, so tooling/reference has that release.
   typedoc: 0.28.20
-  typedoc-plugin-markdown: 4.14.1
+  typedoc-plugin-markdown: 4.14.2
   uplot: 1.6.32
-  vitest: 5.1.1
-  ws: ^8.23.3
+  vitest: 5.1.2
+  ws: ^8.23.4
   yaml: 2.9.1
-  zod: 4.6.7
+  zod: 4.7.3
 
 # The first script of a fresh clone installs by itself.
 verifyDepsBeforeRun: install

@@ -22,12 +22,12 @@ jobs:
       RESULTS: node_modules/.cache/extended
       KEY: extended-${{ github.run_id }}-${{ matrix.suite }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The upgrade tests check out earlier releases.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
           package-manager-cache: false
@@ -49,7 +49,7 @@ jobs:
       - name: Allow the network namespaces of the fault tests
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - name: Resume an earlier attempt of this run
-        uses: actions/cache/restore@v4
+        uses: actions/cache/restore@v6
         with:
           path: ${{ env.RESULTS }}
           key: ${{ env.KEY }}-${{ github.run_attempt }}
@@ -62,12 +62,12 @@ jobs:
           ${{ matrix.suite == 'deployment' && 'sudo env "PATH=$PATH"' || '' }}
           npx -y pnpm@12 test:extended ${{ matrix.suite }} --from ${{ github.run_number }}00001
       - if: failure() || cancelled()
-        uses: actions/cache/save@v4
+        uses: actions/cache/save@v6
         with:
           path: ${{ env.RESULTS }}
           key: ${{ env.KEY }}-${{ github.run_attempt }}
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs-${{ matrix.suite }}-${{ github.run_attempt }}
           path: ${{ env.RESULTS }}

@@ -18,7 +18,7 @@ function attributesOf({ lockspace, name, mode, token }: AcquireTrace | LockTrace
   }
 }
 
-const acquiring = tracingChannel<unknown, AcquireTrace>('holdfast:acquire')
+const acquiring = tracingChannel<AcquireTrace>('holdfast:acquire')
 
 acquiring.start.subscribe((message) => {
   spans.set(message as AcquireTrace, tracer().startSpan('holdfast wait'))

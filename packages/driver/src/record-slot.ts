@@ -116,7 +116,7 @@ function frame(write: number, content: Uint8Array): Buffer {
 }
 
 async function writeAll(handle: FileHandle, bytes: Buffer): Promise<void> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const { bytesWritten } = await handle.write(bytes, at, bytes.length - at, at)
     at += bytesWritten
   }

@@ -2,12 +2,7 @@ import { isError, PlainError } from '@holdfast/primitives/internal'
 
 /** Why a record cannot be used. `StoreError` explains each code. */
 export type StoreErrorCode =
-  | 'locked'
-  | 'lock-failed'
-  | 'read-failed'
-  | 'write-failed'
-  | 'damaged'
-  | 'closed'
+  'locked' | 'lock-failed' | 'read-failed' | 'write-failed' | 'damaged' | 'closed'
 
 export interface StoreErrorOptions extends ErrorOptions {
   readonly code: StoreErrorCode

@@ -74,7 +74,7 @@ export class Queue<Item extends Queued<Item>> {
 
   /** During iteration only the current item may be removed. */
   *[Symbol.iterator](): Iterator<Item> {
-    for (let item = this.#first; item !== undefined; ) {
+    for (let item = this.#first; item !== undefined;) {
       const { behind } = item
       yield item
       item = behind

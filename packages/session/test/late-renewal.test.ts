@@ -26,7 +26,7 @@ test.each([1_700, 1_950, 2_100, 2_200])(
     const lease = new SessionLease(100)
     const standIn = new StandIn({ pingMsMax: 400, mayBlockMs: 60_000 }, -400)
     lease.begin(10_000, 0)
-    for (let now = 0; now < 3_000; ) {
+    for (let now = 0; now < 3_000;) {
       if (now > 0) expect(lease.until).toBeGreaterThan(now)
       standIn.ping(now)
       const authorityMs = now < renewedAt ? 2_400 - now : 2_400

@@ -77,7 +77,7 @@ async function withFile<Result>(
       cause,
     })
   })
-  for (let pauses = 0; ; ) {
+  for (let pauses = 0; ;) {
     signal.throwIfAborted()
     if (!claim(file)) {
       pauses += 1

@@ -23,7 +23,7 @@ export function readSmallFile(path: string, isAgain = false): Buffer {
   const descriptor = openSync(path, 'r')
   try {
     const chunks: Buffer[] = []
-    for (let length = 0; length <= FILE_BYTES_MAX; ) {
+    for (let length = 0; length <= FILE_BYTES_MAX;) {
       const chunk = Buffer.allocUnsafe(16_384)
       const count = readSync(descriptor, chunk)
       if (count === 0) return Buffer.concat(chunks)

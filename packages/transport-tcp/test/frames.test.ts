@@ -7,7 +7,7 @@ const frameBytesMax = 300
 
 function readWhole(stream: Buffer): unknown[] {
   const found = []
-  for (let at = 0; at + 4 <= stream.length; ) {
+  for (let at = 0; at + 4 <= stream.length;) {
     const length = stream.readUInt32BE(at)
     if (length === 0 || length > frameBytesMax) return [...found, length]
     if (at + 4 + length > stream.length) break

@@ -37,7 +37,7 @@ export async function runLanes(pair: Pair, inFlight: number, forMs: number): Pro
 export async function latencies(pair: Pair, forMs: number): Promise<readonly number[]> {
   const times: number[] = []
   const end = performance.now() + forMs
-  for (let from = performance.now(); from < end; ) {
+  for (let from = performance.now(); from < end;) {
     await pair(0)
     const now = performance.now()
     times.push(now - from)

@@ -14,7 +14,7 @@ export function warmUpPairs(inFlight: number): number {
 
 /** For a round that returns pairs per second. */
 export async function warmRate(rate: Round, pairs: number): Promise<void> {
-  for (let done = 0; done < pairs; ) done += ((await rate(STEP_MS)) * STEP_MS) / 1_000
+  for (let done = 0; done < pairs;) done += ((await rate(STEP_MS)) * STEP_MS) / 1_000
 }
 
 /** For a round that returns the latency of a pair, in ms. */

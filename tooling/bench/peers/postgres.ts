@@ -54,7 +54,7 @@ export async function openJobTable(port: number, lanes: number, backlog: number)
   return async (lane) => {
     last += 1
     const [client, values] = [pool[lane] as pg.Client, [`order/${last}`]]
-    await client.query({ ...insert, values })
-    await client.query({ ...remove, values })
+    await client.query(insert, values)
+    await client.query(remove, values)
   }
 }

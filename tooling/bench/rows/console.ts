@@ -60,7 +60,7 @@ async function startLoaded(stack: AsyncDisposableStack): Promise<{ address: stri
 /** The mean time of each pair, ms. A median would hide the pauses that queries cause. */
 async function interleaved(pairs: readonly Pair[], forMs: number): Promise<readonly number[]> {
   const sides = pairs.map((pair) => ({ pair, count: 0, ms: 0 }))
-  for (const end = performance.now() + forMs; performance.now() < end; ) {
+  for (const end = performance.now() + forMs; performance.now() < end;) {
     for (const side of sides) {
       const ran = await runLanes(side.pair, 1, TURN_MS)
       side.count += ran.pairs

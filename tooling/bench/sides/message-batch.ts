@@ -27,7 +27,7 @@ export class MessageBatch {
 }
 
 export function* messagesOf(frame: Uint8Array): Generator<Uint8Array> {
-  for (let at = 0; at < frame.length; ) {
+  for (let at = 0; at < frame.length;) {
     const next = at + 1 + (frame[at] ?? 0)
     yield frame.subarray(at + 1, next)
     at = next

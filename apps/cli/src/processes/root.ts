@@ -129,7 +129,7 @@ async function startHere(
 ): Promise<Root> {
   const [file = '', ...rest] = command
   // Windows starts a script such as `npm.cmd` only through cmd.exe, which has its own rules for quotes.
-  const start = process.platform === 'win32' ? (await import('cross-spawn')).default : spawn
+  const start = process.platform === 'win32' ? (await import('cross-spawn')).spawn : spawn
   const unused = Array.from({ length: PIPE - 3 }, () => 'ignore' as const)
   assertMayStart?.()
   const child = start(file, rest, {

@@ -40,7 +40,7 @@ export async function runWorker(options: WorkerOptions): Promise<void> {
   if (options.role === 'writer') await write(space, options, flags)
   else await read(space, options, flags)
   await cluster.close()
-  process.disconnect()
+  process.disconnect?.()
 }
 
 async function write(
@@ -48,7 +48,7 @@ async function write(
   { name, file }: WorkerOptions,
   flags: WorkerFlags,
 ): Promise<void> {
-  for (let n = 1; !flags.stopping; ) {
+  for (let n = 1; !flags.stopping;) {
     const wrote = await attempt(async () => {
       await using lock = await space.acquire(STORY_LOCK, { mode: 'EX' })
       if (flags.holdNext) await hold(lock)

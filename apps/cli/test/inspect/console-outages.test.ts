@@ -90,7 +90,7 @@ inChromium('after a failover, "next" is the waiter that is granted next', async 
   await own.endNode('n1', 'SIGKILL')
   await expect.poll(() => holder.node !== 'n1' && holder.canGrant, { timeout: 30_000 }).toBe(true)
   await says('[role=status]', 'n1 is away')
-  for (let name = 'holder'; grants.size > 1; ) {
+  for (let name = 'holder'; grants.size > 1;) {
     await says('#locks', name)
     await says('#chain details', new RegExp(`(${[...grants.keys()].join('|')}) → shop/order: next`))
     const text = await page.locator('#chain details').first().textContent()

@@ -44,7 +44,7 @@ export function* cyclesOf<V>(
     for (const vertex of left) depths.set(vertex, -1)
     return left
   }
-  for (const roots = starts.values(); ; ) {
+  for (const roots = starts.values(); ;) {
     const { done, value: vertex } = (path.at(-1)?.edges ?? roots).next()
     if (done === true && path.length === 0) return
     if (done === true) {

@@ -68,7 +68,7 @@ function longestPath(starts: readonly Wait[], graph: WaitGraph): Path {
   const seen = new Set<LockReport>()
   const programs = new Set<string>()
   const isNew = (blocker: LockReport): boolean => !seen.has(blocker)
-  for (let waits = starts; ; ) {
+  for (let waits = starts; ;) {
     const wait = waits.find((one) => blockersOf(one).some(isNew))
     const blockers = wait ? blockersOf(wait).filter(isNew) : []
     const blocker = wait && partOf(wait.call) ? graph.slowestOf(blockers) : blockers[0]

@@ -86,7 +86,7 @@ export class Surveyor {
   ): Promise<void> {
     const depths = new Map<string, number>()
     let left = this.#most
-    for (let hasRead = crowded.size > 0; hasRead; ) {
+    for (let hasRead = crowded.size > 0; hasRead;) {
       hasRead = false
       const calls = [this.#locks, ...crowded.values()].flat().filter(({ wanted }) => wanted)
       const parties = new Parties(calls, sessions)

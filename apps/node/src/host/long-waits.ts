@@ -24,7 +24,7 @@ interface WaitWatch {
  */
 export async function watchLongWaits({ engine, now, notify, isOver }: WaitWatch): Promise<void> {
   const pause = (ms: Millis): Promise<void> => delay(ms, undefined, { ref: false })
-  for (let after = now() - LONG_MS; ; ) {
+  for (let after = now() - LONG_MS; ;) {
     await pause(PAUSE_MS)
     const until = now() - LONG_MS
     const scan = engine.longWaits(after, until)

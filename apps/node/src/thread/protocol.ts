@@ -22,13 +22,7 @@ import type { CloneableError } from './cloneable.ts'
 import type { Rpc } from './rpc.ts'
 
 export type StoreMethod =
-  | 'check'
-  | 'noteStart'
-  | 'read'
-  | 'timeline'
-  | 'swap'
-  | 'readRows'
-  | 'swapRows'
+  'check' | 'noteStart' | 'read' | 'timeline' | 'swap' | 'readRows' | 'swapRows'
 
 export interface StoreOutline
   extends Pick<Store, 'description' | 'host' | 'defaultOutageMs' | 'writeLimit'> {

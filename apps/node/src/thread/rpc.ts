@@ -82,7 +82,7 @@ export class Rpc<Own extends Methods<Own>, Other extends Methods<Other>> {
     this.#pending.clear()
   }
 
-  #post(message: Message, ports?: MessagePort[]): void {
+  #post(message: Message, ports: MessagePort[] = []): void {
     this.#port.postMessage(message, ports)
   }
 

@@ -46,7 +46,7 @@ process.on('message', (word) => {
   else tell()
 })
 tell()
-for (let file = await open(); !isOver; ) {
+for (let file = await open(); !isOver;) {
   try {
     await update(file)
   } catch (error) {

@@ -49,8 +49,7 @@ export type PortCommand<Port> =
 
 /** What passes the gate. `release` lets a recipe free what is left of a lost lock, such as its other slots. */
 export type GatedCommand<Port> =
-  | PortCommand<Port>
-  | { readonly kind: 'release'; readonly lock: ProgramLock }
+  PortCommand<Port> | { readonly kind: 'release'; readonly lock: ProgramLock }
 
 export type AgentInput<Port> =
   | { readonly kind: 'tick' }

@@ -43,7 +43,7 @@ export interface AcquireTrace {
   error?: unknown
 }
 
-const acquiring = tracingChannel<unknown, AcquireTrace>('holdfast:acquire')
+const acquiring = tracingChannel<AcquireTrace>('holdfast:acquire')
 const released = channel('holdfast:release')
 const lost = channel('holdfast:lost')
 

@@ -81,7 +81,7 @@ export class Drain {
    */
   async wait(rules: DrainRules, since: Instant, skipsCallers: boolean): Promise<boolean> {
     if (!this.hasBegun) this.#begin(rules)
-    for (let waitedMs = 0; waitedMs < rules.limitMs && !this.isOver; ) {
+    for (let waitedMs = 0; waitedMs < rules.limitMs && !this.isOver;) {
       this.#watchWork(rules)
       await delay(POLL_MS)
       waitedMs = timeoutClock.now() - since

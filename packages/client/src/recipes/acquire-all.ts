@@ -119,7 +119,7 @@ async function takeAll(
   try {
     // Each round tries twice as many names as the last one got, which bounds the wasted attempts when many
     // are busy.
-    for (let size = sorted.length; held.size < sorted.length; ) {
+    for (let size = sorted.length; held.size < sorted.length;) {
       const from = held.size
       const round = sorted.slice(from, from + size)
       if (round.length > 1) await takeFree(lockspace, round, params(), add)

@@ -251,7 +251,7 @@ class LockElection implements Election {
   }
 
   async *follow(options: FollowOptions = {}): AsyncGenerator<Leader, void> {
-    for (let last: bigint | undefined; ; ) {
+    for (let last: bigint | undefined; ;) {
       await using lock = await this.#lockAsFollower(options)
       const leader = leaderIn(lock)
       if (leader !== undefined && leader.token !== last) yield leader
@@ -262,7 +262,7 @@ class LockElection implements Election {
   }
 
   async *watch(options: FollowOptions = {}): AsyncGenerator<Leader | undefined, void> {
-    for (let last: bigint | undefined | 'nothing yet' = 'nothing yet'; ; ) {
+    for (let last: bigint | undefined | 'nothing yet' = 'nothing yet'; ;) {
       await using lock = await this.#lockAsFollower(options)
       const leader = leaderIn(lock)
       if (leader?.token !== last) yield leader

@@ -28,7 +28,7 @@ export async function* pagesOf<What extends keyof Items>(
     page: await (onPartial === undefined ? retryWhilePartial(session, query) : session.page(query)),
   })
   const first = await repeatInAnySession(any, begin)
-  for (let { page } = first; ; ) {
+  for (let { page } = first; ;) {
     if (page.isPartial && onPartial === undefined) throw incompleteError(query.what)
     if (page.isPartial) onPartial?.()
     yield page.items

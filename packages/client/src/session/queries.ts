@@ -18,7 +18,7 @@ export async function repeatInAnySession<Session, Result>(
   any: AnySession<Session>,
   call: (session: Session) => Promise<Result>,
 ): Promise<Result> {
-  for (let sessions = 1; ; ) {
+  for (let sessions = 1; ;) {
     const session = await any()
     try {
       return await call(session)

@@ -64,7 +64,7 @@ export function spaceOf(key: ResourceKey): string {
 
 function namesIn(key: ResourceKey): string[] {
   const names: string[] = []
-  for (let at = 0; at < key.length; ) {
+  for (let at = 0; at < key.length;) {
     const end = at + 1 + key.charCodeAt(at)
     names.push(key.slice(at + 1, end))
     at = end

@@ -66,7 +66,7 @@ export class Parties {
       this.#resources.add(name)
       const keeper = this.#session(`${Number.parseInt(name, 10)}/${KEEPER}`)
       const kept = this.world.request(keeper, name, 'NL')
-      for (this.world.settle(); kept.completions.length === 0; ) this.world.pass(1)
+      for (this.world.settle(); kept.completions.length === 0;) this.world.pass(1)
     }
     const held = this.world.request(this.#session(session), name, mode, {
       alone: false,

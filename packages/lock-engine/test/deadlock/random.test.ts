@@ -116,7 +116,7 @@ function mode(random: Random): LockMode {
  */
 function lastingCycles(parties: Parties): readonly string[] {
   const boundMs = deadlockMs + 80 * delayMax
-  for (let before = parties.onCycles(); before.size > 0; ) {
+  for (let before = parties.onCycles(); before.size > 0;) {
     parties.world.pass(boundMs)
     const after = parties.onCycles()
     const lasting = [...before].filter((call) => after.has(call))

@@ -11,15 +11,7 @@ type Convert = Extract<LockCall, { kind: 'convert' }>
 
 /** Features that a random life uses besides modes and values. `plain`: most calls use none. `conversions`: locks stay, and convert often. */
 export type Kind =
-  | 'ranges'
-  | 'owners'
-  | 'trees'
-  | 'orphans'
-  | 'flags'
-  | 'limits'
-  | 'plain'
-  | 'hash'
-  | 'conversions'
+  'ranges' | 'owners' | 'trees' | 'orphans' | 'flags' | 'limits' | 'plain' | 'hash' | 'conversions'
 
 /** With `hash`, half of the sessions begin with this call. */
 export const byHash = {

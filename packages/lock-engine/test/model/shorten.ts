@@ -5,7 +5,7 @@ export function shorten<Item>(
 ): readonly Item[] {
   let kept = items
   for (let size = Math.ceil(kept.length / 2); size >= 1; size = Math.floor(size / 2)) {
-    for (let start = 0; start < kept.length; ) {
+    for (let start = 0; start < kept.length;) {
       const without = [...kept.slice(0, start), ...kept.slice(start + size)]
       if (fails(without)) kept = without
       else start += size

@@ -94,7 +94,7 @@ export class StoreWorld {
   }
 
   run(forMs: number): void {
-    for (const until = this.now + forMs; this.now < until; ) {
+    for (const until = this.now + forMs; this.now < until;) {
       this.now += STEP_MS
       const due = this.#delayed.filter(({ at }) => at <= this.now)
       this.#delayed = this.#delayed.filter(({ at }) => at > this.now)

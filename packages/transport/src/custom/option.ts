@@ -18,8 +18,7 @@ export type TransportOption = TransportModule | TransportModule['module'] | Tran
 
 /** What `resolveTransport` makes of the option. A module in this form means the same in each thread. */
 export type ResolvedTransport =
-  | TransportFactory
-  | { readonly module: string; readonly options: unknown }
+  TransportFactory | { readonly module: string; readonly options: unknown }
 
 const isName = (value: unknown): boolean =>
   typeof value === 'string' ? value !== '' : typeof Object(value).href === 'string'

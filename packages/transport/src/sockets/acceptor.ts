@@ -22,8 +22,7 @@ export interface Admitted {
 
 /** Whether a dialer is admitted. A refusal carries an HTTP status. */
 export type Verdict =
-  | Admitted
-  | { readonly ok: false; readonly status: number; readonly reason: string }
+  Admitted | { readonly ok: false; readonly status: number; readonly reason: string }
 
 /**
  * A listener's acceptor: authenticates connections, and enforces the admission limits across all protocols

@@ -34,10 +34,7 @@ export const SCHEME = 'Holdfast'
 
 /** `stale`: the dialer knows a token, but its challenge is too old, or is that of another listener. `old`: it does not repeat the challenge. */
 type ChallengeResult =
-  | 'wrong'
-  | 'stale'
-  | 'old'
-  | { readonly proof: string; readonly token: string }
+  'wrong' | 'stale' | 'old' | { readonly proof: string; readonly token: string }
 
 /**
  * A listener's challenges. Each carries its own expiry and a MAC, so the listener keeps no state for an

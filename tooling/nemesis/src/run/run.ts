@@ -70,7 +70,7 @@ function* choose({ faults, forMs }: RunOptions, random: Random): Generator<Fault
   const chosen = allFaults.filter(({ name }) => faults.includes(name))
   if (forMs === undefined) return yield* chosen
   const endAt = now() + forMs
-  for (let rest: Fault[] = []; now() < endAt; ) {
+  for (let rest: Fault[] = []; now() < endAt;) {
     if (rest.length === 0) rest = [...chosen]
     yield* rest.splice(random.below(rest.length), 1)
   }

@@ -59,6 +59,4 @@ export const storeFaultNames = [
 ] as const
 
 export type FaultName =
-  | 'change-timeout'
-  | (typeof faultNames)[number]
-  | (typeof storeFaultNames)[number]
+  'change-timeout' | (typeof faultNames)[number] | (typeof storeFaultNames)[number]

@@ -26,7 +26,7 @@ export async function shrink(
     size >= 1;
     size = size === 1 ? 0 : Math.ceil(size / 2)
   ) {
-    for (let at = 0; at < kept.length && tries < TRIES_MAX; ) {
+    for (let at = 0; at < kept.length && tries < TRIES_MAX;) {
       const without = [...kept.slice(0, at), ...kept.slice(at + size)]
       if (await stillFails(without)) kept = without
       else at += size

@@ -190,7 +190,7 @@ export class SimStore {
   exchange(place: string, added: readonly JournalEntry[], record: Value): void {
     const journal = new StoredJournal(CLUSTER, () => this.#random.hex16())
     const steps = journal.exchange(added, { place, serial: versionOf(record).serial })
-    for (let step = steps.next(); !step.done; ) step = steps.next(this.#execute(step.value, {}))
+    for (let step = steps.next(); !step.done;) step = steps.next(this.#execute(step.value, {}))
   }
 
   /** What `holdfast declare-dead` writes about the present record. */
@@ -199,7 +199,7 @@ export class SimStore {
     if (record === undefined) return
     const declaration = { record, dead, all: isAll ? { timeline } : undefined }
     const steps = declareDead(CLUSTER, declaration, () => this.#random.hex16())
-    for (let step = steps.next(); !step.done; ) step = steps.next(this.#execute(step.value, {}))
+    for (let step = steps.next(); !step.done;) step = steps.next(this.#execute(step.value, {}))
   }
 
   /** Executes the calls with which the register answers a request. */

@@ -253,7 +253,7 @@ async function reportTrouble(
   { name, terminal }: LockRequest,
   signal: AbortSignal,
 ): Promise<void> {
-  for (let lastReported = ''; ; ) {
+  for (let lastReported = ''; ;) {
     await delay(SILENCE_MS, signal)
     const trouble = troubleIn(await cluster.status())
     const why = trouble?.why ?? ''

@@ -790,8 +790,6 @@ importers:
 
   tooling/config: {}
 
-  tooling/launcher: {}
-
   tooling/models: {}
 
   tooling/nemesis:

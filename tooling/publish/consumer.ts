@@ -15,8 +15,8 @@ export interface Consumer {
   readonly folder: string
   /** Runs a command in the folder. Resolves with all that the command said, also when it failed. */
   run(command: string, args: readonly string[], env?: NodeJS.ProcessEnv): Promise<string>
-  /** Runs a line as a user with this Node.js types it, and rejects when it fails. `$CHECKOUT` is this repository. */
-  shell(line: string, node?: string): Promise<string>
+  /** Runs a line as a user types it, and rejects when it fails. `$CHECKOUT` is this repository. */
+  shell(line: string): Promise<string>
   remove(): Promise<void>
 }
 
@@ -51,11 +51,11 @@ export async function createEmptyFolder(): Promise<Consumer> {
       const { stdout, stderr } = await run(command, args, options).catch((error) => error)
       return `${stdout}${stderr}`
     },
-    async shell(line, node = process.execPath) {
+    async shell(line) {
       // A user has neither the tools of this checkout nor the variables of its scripts.
       const own = Object.entries(process.env).filter(([name]) => !/^p?npm_|^NODE_PATH$/.test(name))
       const folders = process.env['PATH']?.split(':').filter((one) => !one.includes('node_modules'))
-      const PATH = [dirname(node), ...(folders ?? [])].join(':')
+      const PATH = [dirname(process.execPath), ...(folders ?? [])].join(':')
       const env = { ...Object.fromEntries(own), PATH, CHECKOUT: repository }
       return (await run('sh', ['-ec', line], { cwd: folder, env })).stdout
     },

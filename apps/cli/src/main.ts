@@ -8,11 +8,11 @@ import { printExitError } from './io/warning.ts'
 ignoreSignalsIfChildAgent(process.argv.slice(2))
 
 // Node.js spends half the time of a short command on compiling this program. The cache saves that time.
-module.enableCompileCache?.()
+module.enableCompileCache()
 const { checkNodeVersion } = await import('@holdfast/primitives/internal')
 try {
   // An old Node.js cannot even load the program.
-  checkNodeVersion(process.versions.node)
+  checkNodeVersion(process.versions)
 } catch (error) {
   printExitError((error as Error).message, EXIT.internal, process.argv.includes('--json'))
   process.exit(EXIT.internal)

@@ -5,6 +5,7 @@ import tls from 'node:tls'
 export function caSender(send: (cas: readonly string[]) => void): () => void {
   let sent: readonly string[] | undefined
   return () => {
+    // Bun may lack this function.
     if (tls.setDefaultCACertificates === undefined) return
     const cas = tls.getCACertificates()
     if (!isSame(cas, sent)) send(cas)

@@ -32,7 +32,7 @@ export interface FolderLock {
 }
 
 const SOCKET_NAME = /^lock-[0-9a-f]{16}\.sock$/
-/** The limit of macOS, the lowest. Node.js 22 silently cuts a longer path. */
+/** The limit of macOS, the lowest. */
 const SOCKET_PATH_BYTES_MAX = 103
 
 /**

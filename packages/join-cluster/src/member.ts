@@ -51,7 +51,7 @@ export interface MemberEnd {
  * port.
  */
 export async function joinCluster(given: JoinOptions): Promise<Member> {
-  checkNodeVersion(process.versions.node)
+  checkNodeVersion(process.versions)
   const checked = checkOptions(given)
   const { store, name = defaultName(), cluster = 'holdfast', data, transport } = checked
   const options = {

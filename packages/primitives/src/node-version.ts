@@ -1,15 +1,15 @@
 /** The oldest release of Node.js that Holdfast runs on; `engines` in each package names it too. */
-const OLDEST = { major: 22, minor: 12 }
+const OLDEST = 26
 
 /**
- * Throws when the Node.js `version`, such as `20.19.4`, is too old for Holdfast. The error prints as one
+ * Throws when `process.versions` is that of a Node.js too old for Holdfast. The error prints as one
  * sentence without a stack, because the call site does not matter.
  */
-export function checkNodeVersion(version: string): void {
-  const [major = 0, minor = 0] = version.split('.').map(Number)
-  if (major > OLDEST.major || (major === OLDEST.major && minor >= OLDEST.minor)) return
-  const needed = `${OLDEST.major}.${OLDEST.minor}`
-  const error = new Error(`Holdfast needs Node.js ${needed} or later, and this is ${version}`)
+export function checkNodeVersion(versions: { readonly node: string }): void {
+  // Bun and Deno name a Node.js that they imitate, which may be older than their own features.
+  if ('bun' in versions || 'deno' in versions) return
+  if (Number.parseInt(versions.node, 10) >= OLDEST) return
+  const error = new Error(`Holdfast needs Node.js ${OLDEST} or later, and this is ${versions.node}`)
   error.stack = error.message
   throw error
 }

@@ -1,5 +1,4 @@
 /** Error messages for setups that cannot work or may lose writes. Each says what to do. */
-import { types } from 'node:util'
 import { StoreSetupError } from '@holdfast/store'
 import { type CatalogSnapshot, definitionOf, type Relation } from './catalog.ts'
 
@@ -126,8 +125,7 @@ const POSSIBLE_SETUP_ERRORS: readonly (readonly [RegExp, string])[] = [
 
 /** Adds advice to an error, and makes it a `StoreSetupError` if retrying cannot help. */
 export function explain(cause: unknown): unknown {
-  if (!(cause instanceof Error || types.isNativeError(cause)) || StoreSetupError.is(cause))
-    return cause
+  if (!(cause instanceof Error || Error.isError(cause)) || StoreSetupError.is(cause)) return cause
   // When a name has several addresses, Node.js gives the error of each, and no message of its own.
   const errors: readonly Error[] =
     'errors' in cause && Array.isArray(cause.errors) ? cause.errors : [cause]

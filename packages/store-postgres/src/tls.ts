@@ -92,9 +92,11 @@ function contextOf(files: Files, given: Parameters): SecureContext {
     throw new StoreSetupError('sslkey does not fit sslcert: give a certificate and its own key')
   }
   // For Prisma, sslcert is the server's CA certificate. Such a URL has no sslkey.
-  const authority = sslcert && !key ? [...trusted('default'), sslcert] : undefined
+  const authority = sslcert && !key ? [...tls.getCACertificates('default'), sslcert] : undefined
   const system =
-    given['sslrootcert'] === 'system' ? [...trusted('default'), ...trusted('system')] : undefined
+    given['sslrootcert'] === 'system'
+      ? [...tls.getCACertificates('default'), ...tls.getCACertificates('system')]
+      : undefined
   return orRefuse('sslidentity, sslpassword, sslcrl or a protocol version is unfit', () =>
     tls.createSecureContext({
       ca: sslrootcert ?? system ?? authority,
@@ -107,9 +109,4 @@ function contextOf(files: Files, given: Parameters): SecureContext {
       maxVersion: ssl_max_protocol_version as SecureVersion | undefined,
     }),
   )
-}
-
-/** Before 22.15, Node.js shows only its own list. */
-function trusted(list: 'default' | 'system'): readonly string[] {
-  return tls.getCACertificates?.(list) ?? tls.rootCertificates
 }

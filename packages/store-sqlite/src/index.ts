@@ -72,11 +72,8 @@ async function withFile<Result>(
   signal: AbortSignal,
   call: (database: DatabaseSync) => Result,
 ): Promise<Result> {
-  const { DatabaseSync } = await import('node:sqlite').catch((cause: unknown) => {
-    throw new StoreSetupError('this runtime has no node:sqlite: use Node.js 22.13 or later', {
-      cause,
-    })
-  })
+  // Programs on other stores do not load SQLite.
+  const { DatabaseSync } = process.getBuiltinModule('node:sqlite')
   for (let pauses = 0; ;) {
     signal.throwIfAborted()
     if (!claim(file)) {

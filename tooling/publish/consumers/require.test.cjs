@@ -1,4 +1,4 @@
-// Jest has a `require` of its own, which reads ES modules from Node.js 24.9 on.
+// Jest has a `require` of its own, which reads ES modules with `--experimental-vm-modules`.
 test('require and import give the same classes', async () => {
   const { LockLostError } = require('@holdfast/client')
   expect(require('@holdfast/node').createNode).toBeInstanceOf(Function)

@@ -1,4 +1,4 @@
-/** The packages in a project of somebody else, with each supported Node.js and with the tools that people use. */
+/** The packages in a project of somebody else, with the supported releases of Node.js and with the tools that people use. */
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { type Consumer, createConsumer, nodeOf, weigh, whyNoOtherNodes } from '../consumer.ts'
@@ -11,8 +11,8 @@ beforeAll(async () => {
 })
 afterAll(() => consumer.remove())
 
-/** The first release that is supported, and the latest of each line. */
-describe.each(['22.12.0', '22', '24', '26'])('Node.js %s', (version) => {
+/** The first release that is supported, and the latest. */
+describe.each(['26.0.0', '26'])('Node.js %s', (version) => {
   let node: string
   beforeEach(async ({ skip }) => {
     skip(whyNoOtherNodes !== undefined, whyNoOtherNodes)
@@ -20,7 +20,7 @@ describe.each(['22.12.0', '22', '24', '26'])('Node.js %s', (version) => {
   })
 
   test.each(['import.mjs', 'require.cjs', 'blocked.mjs'])('%s takes locks', async (file) => {
-    expect(await consumer.run(node, ['--no-warnings', file])).toBe('done\n')
+    expect(await consumer.run(node, [file])).toBe('done\n')
   })
 
   test.each(['before', 'after'])('Vitest fakes time %s it loads the packages', async (order) => {
@@ -38,7 +38,7 @@ describe.each(['22.12.0', '22', '24', '26'])('Node.js %s', (version) => {
   })
 })
 
-test('Jest requires the packages on a Node.js that allows it', async () => {
+test('Jest requires the packages as ES modules', async () => {
   const jest = ['--experimental-vm-modules', 'node_modules/jest/bin/jest.js', 'require.test.cjs']
   expect(await consumer.run(process.execPath, jest)).toMatch(/Tests: +1 passed/)
 })
@@ -56,13 +56,13 @@ test.each([
 const command = 'node_modules/@holdfast/cli/dist/main.js'
 
 test.for([
-  ['20.20.2', ['import.mjs', 'require.cjs', command]],
-  ['18.20.5', ['require.cjs', command]],
+  ['24', ['import.mjs', 'require.cjs', command]],
+  ['22', ['import.mjs', 'require.cjs', command]],
 ] as const)(
   'Node.js %s is told in a sentence that it is too old',
   async ([version, files], { skip }) => {
     skip(whyNoOtherNodes !== undefined, whyNoOtherNodes)
-    const sentence = `Holdfast needs Node.js 22.12 or later, and this is ${version}`
+    const sentence = `Holdfast needs Node.js 26 or later, and this is ${version}`
     const node = await nodeOf(version, consumer)
     for (const file of files) {
       const said = await consumer.run(node, [file])

@@ -6,7 +6,7 @@ import { basename, join } from 'node:path'
 import { hasPostgres, startPostgres } from '@holdfast/servers'
 import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { createEmptyFolder, nodeOf, whyNoOtherNodes } from '../consumer.ts'
+import { createEmptyFolder } from '../consumer.ts'
 
 const checkout = join(import.meta.dirname, '../../..')
 const inCheckout = (pattern: string) => fs.globSync(join(checkout, pattern))
@@ -19,9 +19,10 @@ const pages = inCheckout('{apps/docs/guides/locks,packages/{client,join-cluster}
 
 const reader = await createEmptyFolder()
 const { folder } = reader
+const node = process.execPath
 const COMMAND = 'node_modules/.bin/holdfast'
 const port = await getPort()
-const env = { HOME: folder, HOLDFAST_ADDRESS: `127.0.0.1:${port}`, NODE_NO_WARNINGS: '1' }
+const env = { HOME: folder, HOLDFAST_ADDRESS: `127.0.0.1:${port}` }
 let cluster: ChildProcess | undefined
 
 beforeAll(async () => {
@@ -34,7 +35,7 @@ beforeAll(async () => {
       fs.writeFileSync(join(folder, name), code)
     }
   }
-  const up = start(process.execPath, [COMMAND, 'up', '--port', `${port}`, '--json'])
+  const up = start(node, [COMMAND, 'up', '--port', `${port}`, '--json'])
   cluster = up.child
   await up.says(/"event":"ready"/)
 })
@@ -72,7 +73,7 @@ function serve(...args: Parameters<typeof start>) {
   return running
 }
 
-async function expectEnd(node: string, line: string, output: RegExp): Promise<void> {
+async function expectEnd(line: string, output: RegExp): Promise<void> {
   const { code, said } = await start(node, line.split(' ')).ended
   expect(said, line).toMatch(output)
   expect(code, line).toBe(0)
@@ -81,22 +82,13 @@ async function expectEnd(node: string, line: string, output: RegExp): Promise<vo
 const answerOf = async (port: number, path: string) =>
   (await fetch(`http://127.0.0.1:${port}/${path}`, { method: 'POST' })).text()
 
-describe.skipIf(whyNoOtherNodes)('the examples (skipped without micromamba)', () => {
-  const nodes: Record<string, string> = {}
-  beforeAll(async () => {
-    for (const version of ['20', '22', '24']) nodes[version] = await nodeOf(version, reader)
+describe('the examples', () => {
+  test('the first programs need nothing more', async () => {
+    await expectEnd('first.mjs', /^holds order\/42 with token \d+\n$/)
+    await expectEnd('client.mjs', /^fencing token: \d+n\ntotal: 99\nwriter: undefined\n$/)
   })
 
-  test.for(['20', '24'])('the first programs need nothing more on Node.js %s', async (version) => {
-    await expectEnd(nodes[version], 'first.mjs', /^holds order\/42 with token \d+\n$/)
-    await expectEnd(
-      nodes[version],
-      'client.mjs',
-      /^fencing token: \d+n\ntotal: 99\nwriter: undefined\n$/,
-    )
-  })
-
-  test.for(['20', '24'])('the whole service runs on Node.js %s', async (version, { skip }) => {
+  test('the whole service runs', async ({ skip }) => {
     skip(!hasPostgres, 'PostgreSQL is not installed')
     const database = await startPostgres({ role: 'shop', trusts: true })
     onTestFinished(database.stop)
@@ -104,7 +96,7 @@ describe.skipIf(whyNoOtherNodes)('the examples (skipped without micromamba)', ()
     const DATABASE_URL = database.urlOf()
     const ports = [await getPort(), await getPort()]
     const replicas = ports.map((port) =>
-      serve(nodes[version], ['service.mjs'], { env: { DATABASE_URL, PORT: `${port}` } }),
+      serve(node, ['service.mjs'], { env: { DATABASE_URL, PORT: `${port}` } }),
     )
     for (const { says } of replicas) await says(/^ready$/m)
     // A new cluster may take longer to start than the service waits.
@@ -115,32 +107,30 @@ describe.skipIf(whyNoOtherNodes)('the examples (skipped without micromamba)', ()
   describe('after npm pkg set type=module', () => {
     beforeAll(() => reader.shell('npm pkg set type=module').then(() => undefined))
 
-    test.for(['22', '24'])('the programs run on Node.js %s', async (version) => {
-      const node = nodes[version]
-      const shop = `shop-${version}.db`
+    test('the programs run', async () => {
       fs.mkdirSync(join(folder, 'cache'), { recursive: true })
       fs.writeFileSync(join(folder, 'counter'), '0')
-      await expectEnd(node, `migrate.ts ${shop}`, /the schema has version 3/)
-      await expectEnd(node, `nightly-job.ts cache ${version}`, /this machine has cleaned up/)
-      await expectEnd(node, 'count.ts', /^1\n2\n3\n4\n5\n$/)
-      await expectEnd(node, 'alone.ts', /^$/)
-      await expectEnd(node, `${COMMAND} run journal -- ${node} fenced-append.ts journal a`, /^$/)
+      await expectEnd('migrate.ts shop.db', /the schema has version 3/)
+      await expectEnd('nightly-job.ts cache a', /this machine has cleaned up/)
+      await expectEnd('count.ts', /^1\n2\n3\n4\n5\n$/)
+      await expectEnd('alone.ts', /^$/)
+      await expectEnd(`${COMMAND} run journal -- ${node} fenced-append.ts journal a`, /^$/)
 
-      const editor = serve(node, ['file-cache.ts', `notes-${version}`])
+      const editor = serve(node, ['file-cache.ts', 'notes'])
       editor.child.stdin?.end('a line\n\n')
       await editor.says(/^a line$/m)
       await serve(node, ['worker.mjs']).says(/works on shard 63/)
     })
 
-    test('the files with `await using` run on Node.js 24, and each module loads', async () => {
-      await expectEnd(nodes['24'], 'embedded.ts', /valid: version 2/)
+    test('the files with `await using` run, and each module loads', async () => {
+      await expectEnd('embedded.ts', /valid: version 2/)
       const isModule = (file: string) =>
         /^export |Import this file/m.test(fs.readFileSync(file, 'utf8'))
       const modules = files.filter(isModule).map((file) => `./${basename(file)}`)
       expect(modules).toEqual(expect.arrayContaining(['./transfer.ts', './opentelemetry.ts']))
       const imports = modules.map((module) => `import '${module}'\n`)
       fs.writeFileSync(join(folder, 'all.mjs'), imports.join(''))
-      await expectEnd(nodes['24'], 'all.mjs', /^$/)
+      await expectEnd('all.mjs', /^$/)
     })
   })
 })

@@ -4,13 +4,7 @@ import { once } from 'node:events'
 import { dirname, join } from 'node:path'
 import getPort from 'get-port'
 import { expect, onTestFinished, test } from 'vitest'
-import {
-  addProgramsOfRoot,
-  type Consumer,
-  createEmptyFolder,
-  nodeOf,
-  whyNoOtherNodes,
-} from '../consumer.ts'
+import { addProgramsOfRoot, type Consumer, createEmptyFolder } from '../consumer.ts'
 
 const URL = '"git+file://$CHECKOUT"'
 const PACK = 'npx -y pnpm@12 --dir "$CHECKOUT" tarballs "$PWD/vendor"'
@@ -22,9 +16,9 @@ async function emptyFolder() {
 }
 
 /** `holdfast up` starts files of its own, and so does `holdfast run`. */
-async function expectCommand({ folder, run }: Consumer, bin: string, node: string) {
+async function expectCommand({ folder, run }: Consumer, bin: string) {
   const command = join(folder, bin, 'holdfast')
-  const env = { PATH: `${dirname(node)}:/usr/bin:/bin`, HOME: folder }
+  const env = { PATH: `${dirname(process.execPath)}:/usr/bin:/bin`, HOME: folder }
   const port = await getPort()
   const words = ['up', '--nodes', '1', '--timing', 'fast', '--port', `${port}`]
   const up = spawn(command, words, { cwd: folder, env, stdio: 'ignore' })
@@ -38,29 +32,27 @@ async function expectCommand({ folder, run }: Consumer, bin: string, node: strin
   expect(await ended).toEqual([0, null])
 }
 
-async function expectRootPackage(consumer: Consumer, node = process.execPath) {
+async function expectRootPackage(consumer: Consumer) {
   await addProgramsOfRoot(consumer)
   for (const file of ['import.mjs', 'require.cjs', 'blocked.mjs']) {
-    expect(await consumer.run(node, ['--no-warnings', file]), file).toBe('done\n')
+    expect(await consumer.run(process.execPath, [file]), file).toBe('done\n')
   }
   const strict = ['--noEmit', '--strict', '--skipLibCheck', 'false', '--module', 'nodenext']
   expect(await consumer.run('tsc', [...strict, '--lib', 'es2024', 'strict.mts'])).toBe('')
-  await expectCommand(consumer, 'node_modules/.bin', node)
+  await expectCommand(consumer, 'node_modules/.bin')
 }
 
-test.for(['20', '22', '24'])('npm of Node.js %s installs from git', async (version, { skip }) => {
-  skip(whyNoOtherNodes !== undefined, whyNoOtherNodes)
+test('npm installs from git', async () => {
   const consumer = await emptyFolder()
-  const node = await nodeOf(version, consumer)
-  await consumer.shell(`npm install ${URL}`, node)
-  await expectRootPackage(consumer, node)
+  await consumer.shell(`npm install ${URL}`)
+  await expectRootPackage(consumer)
 })
 
 test('npm installs the command from git with --global, and again', async () => {
   const consumer = await emptyFolder()
   const line = `npm install --global --prefix "$PWD" ${URL}`
   await consumer.shell(`${line}; ${line}`)
-  await expectCommand(consumer, 'bin', process.execPath)
+  await expectCommand(consumer, 'bin')
 })
 
 test('pnpm installs from git', async ({ skip }) => {
@@ -84,5 +76,5 @@ test('one command packs the tarballs, which npm and pnpm install', async () => {
   await each.shell(`npm install "${all.folder}"/vendor/holdfast-*.tgz`)
   await each.shell('cp "$CHECKOUT"/tooling/publish/consumers/import.mjs .')
   expect(await each.run(process.execPath, ['import.mjs'])).toBe('done\n')
-  await expectCommand(each, 'node_modules/.bin', process.execPath)
+  await expectCommand(each, 'node_modules/.bin')
 })

@@ -7,14 +7,7 @@ import { createInterface } from 'node:readline'
 import { hasPostgres, startPostgres } from '@holdfast/servers'
 import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import {
-  addProgramsOfRoot,
-  type Consumer,
-  createConsumer,
-  createEmptyFolder,
-  nodeOf,
-  whyNoOtherNodes,
-} from '../consumer.ts'
+import { addProgramsOfRoot, type Consumer, createConsumer, createEmptyFolder } from '../consumer.ts'
 
 const TOOLS = {
   esbuild: '0.28',
@@ -42,7 +35,7 @@ const MAIN = `import { takeEachWay } from './each-way.mjs'
 import { blockEmbedded } from './embedded.mjs'
 takeEachWay(process.env.ADDRESS).then(() => blockEmbedded(4000)).then(console.log)`
 const EMBED = "import('./embedded.mjs').then((it) => it.blockEmbedded(0)).then(console.log)"
-const PERMISSION = ['--permission', '--allow-fs-read=*', '--allow-fs-write=*']
+const PERMISSION = ['--permission', '--allow-fs-read=*', '--allow-fs-write=*', '--allow-net']
 
 async function installRoot(): Promise<Consumer> {
   const consumer = await createEmptyFolder()
@@ -69,7 +62,7 @@ const start = (words: string[], more = {}) =>
     env: { ...process.env, NODE_ENV: undefined, ...env, ...more },
     stdio: ['ignore', 'pipe', 'inherit'],
   })
-const run = (words: string[], by = process.execPath) => consumer.run(by, words, env)
+const run = (words: string[]) => consumer.run(process.execPath, words, env)
 
 /** Starts a server, and gives its answer to a POST. */
 async function ask(wordsFor: (port: string) => string[], ready: RegExp, path: string) {
@@ -94,8 +87,7 @@ async function runBundle(file: string) {
   const database = hasPostgres ? await startPostgres({ trusts: true }) : undefined
   onTestFinished(() => database?.stop())
   const POSTGRES = database?.urlOf()
-  const words = ['--disable-warning=ExperimentalWarning', file]
-  return consumer.run(process.execPath, words, { ...env, POSTGRES })
+  return consumer.run(process.execPath, [file], { ...env, POSTGRES })
 }
 
 function testEmbedUnderFlags() {
@@ -137,9 +129,9 @@ function testNext(folder: string) {
 }
 
 describe.each([
-  { name: 'the package holdfast', install: installRoot, folder: 'holdfast', oldest: '20' },
-  { name: 'single packages', install: installSingle, folder: '@holdfast', oldest: '22.12.0' },
-])('$name', ({ install, folder, oldest }) => {
+  { name: 'the package holdfast', install: installRoot, folder: 'holdfast' },
+  { name: 'single packages', install: installSingle, folder: '@holdfast' },
+])('$name', ({ install, folder }) => {
   beforeAll(async () => {
     consumer = await install()
     const serving = start(['serve.mjs'])
@@ -155,12 +147,6 @@ describe.each([
 
   test.each(['node', 'jsdom'])('Jest in CommonJS, environment %s', async (environment) => {
     expect(await run([...jest, `--env=${environment}`])).toMatch(/Tests: +12 passed/)
-  })
-
-  test(`Jest with jsdom on Node.js ${oldest}`, async ({ skip }) => {
-    skip(whyNoOtherNodes !== undefined, whyNoOtherNodes)
-    const said = await run([...jest, '--env=jsdom'], await nodeOf(oldest, consumer))
-    expect(said).toMatch(/Tests: +12 passed/)
   })
 
   test.each(['node', 'jsdom'])('Vitest, environment %s', async (environment) => {

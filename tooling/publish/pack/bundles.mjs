@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { build, transform } from 'esbuild'
 import { librariesOf, licenceOf, NOTICES, noticesOf } from './notices.mjs'
 
+export const TARGET = 'node26'
 /** Two folders deep, as the module that reads `package.json` by its own address. */
 const COMMON_JS = './dist/commonjs/all.cjs'
 /** These go into the CommonJS form: the first reads globals that jsdom lacks, and the second is only an ES module. */
@@ -81,10 +82,10 @@ async function writeWsLibrary(folder) {
 /**
  * Gives a package its thread as a text, because a user's bundle leaves the thread's files behind.
  * Resolves with the folders of the bundled libraries.
- * @type {(folder: string, thread: string, preloads?: readonly string[]) => Promise<string[]>}
+ * @type {(folder: string, thread: string) => Promise<string[]>}
  */
-export async function writeThreadCode(folder, thread, preloads = []) {
-  const entry = [...preloads, thread].map((file) => `require(${JSON.stringify(file)})`).join('\n')
+export async function writeThreadCode(folder, thread) {
+  const entry = `require(${JSON.stringify(thread)})`
   const { version } = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'))
   const options = {
     format: 'iife',
@@ -108,7 +109,7 @@ export async function writeThreadCode(folder, thread, preloads = []) {
  */
 async function minify(code) {
   const withoutPaths = code.replace(/\b(__esm|__commonJS)\(\{\n *".*"\(/g, '$1({ _(')
-  return (await transform(withoutPaths, { minify: true })).code
+  return (await transform(withoutPaths, { minify: true, target: TARGET })).code
 }
 
 /**
@@ -133,7 +134,7 @@ async function writeCommonJs(folder) {
   const { code, libraries } = await bundleCommonJs(folder, modules, { external })
   await replace(join(folder, COMMON_JS), code)
   const check = needed.includes('@holdfast/primitives')
-    ? "require('@holdfast/primitives/internal').checkNodeVersion(process.versions.node)\n"
+    ? "require('@holdfast/primitives/internal').checkNodeVersion(process.versions)\n"
     : ''
   for (const file of modules) {
     const all = `./${posix.relative(posix.dirname(file), COMMON_JS)}`
@@ -165,6 +166,7 @@ async function bundle(folder, contents, options, finish = async (code) => code) 
     absWorkingDir: folder,
     bundle: true,
     platform: 'node',
+    target: TARGET,
     keepNames: true,
     metafile: true,
     write: false,

@@ -6,7 +6,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, relative, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
-import { bundleCommonJs, THREADS } from './bundles.mjs'
+import { bundleCommonJs, TARGET, THREADS } from './bundles.mjs'
 
 /** Only some programs load these libraries, and those find them in a `node_modules`. */
 export const UNBUNDLED = ['@prometheus-io/client', 'cross-spawn']
@@ -22,7 +22,7 @@ export async function writeLibrary(content, entries) {
   await writeThreads(content)
   const plugins = [threadsOutside, wholeClient]
   await writeFolder(content, 'library', { entryPoints: entries, plugins })
-  const options = { external: OUTSIDE, plugins: [versionCheckOutside, threadsOutside] }
+  const options = { external: OUTSIDE, plugins: [threadsOutside] }
   const { code } = await bundleCommonJs(content, Object.values(entries), options)
   await writeFile(join(content, 'library/all.cjs'), code)
 }
@@ -68,7 +68,7 @@ export async function writeCommand(content) {
 }
 
 /** @type {(content: string, name: string, options: import('esbuild').BuildOptions) => Promise<void>} */
-async function writeFolder(content, name, { plugins = [], ...options }) {
+async function writeFolder(content, name, options) {
   const { outputFiles } = await build({
     absWorkingDir: content,
     outdir: name,
@@ -76,10 +76,8 @@ async function writeFolder(content, name, { plugins = [], ...options }) {
     splitting: true,
     format: 'esm',
     platform: 'node',
+    target: TARGET,
     external: OUTSIDE,
-    // Each file may be the first that runs, and may need the functions that Node.js 20 lacks.
-    banner: { js: "import '../node-version.cjs'" },
-    plugins: [versionCheckOutside, ...plugins],
     write: false,
     // That file would lead to the sources.
     tsconfigRaw: {},
@@ -89,17 +87,6 @@ async function writeFolder(content, name, { plugins = [], ...options }) {
     await mkdir(dirname(path), { recursive: true })
     await writeFile(path, withPlainBuiltins(withNamesOfClasses(text)))
   }
-}
-
-/** That file loads core-js, which no later Node.js than 20 should have to read. @type {import('esbuild').Plugin} */
-const versionCheckOutside = {
-  name: 'version-check-outside',
-  setup({ onResolve }) {
-    onResolve({ filter: /node-version\.cjs$/ }, () => ({
-      path: '../node-version.cjs',
-      external: true,
-    }))
-  },
 }
 
 /**

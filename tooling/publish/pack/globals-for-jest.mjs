@@ -4,10 +4,6 @@ import { deserialize, serialize } from 'node:v8'
 
 export { TextDecoder, TextEncoder } from 'node:util'
 
-// Before Node.js 24, only the main realm has these.
-Symbol.dispose ??= Symbol.for('nodejs.dispose')
-Symbol.asyncDispose ??= Symbol.for('nodejs.asyncDispose')
-
 export const importMeta = { url: pathToFileURL(__filename).href }
 
 /** @type {(value: unknown) => unknown} */

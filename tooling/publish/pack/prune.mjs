@@ -42,7 +42,7 @@ async function importedFiles(content) {
   const traces = CONDITIONS.map((conditions) =>
     build({
       absWorkingDir: content,
-      entryPoints: ['./polyfills.cjs', ...UNBUNDLED, ...STARTED_BY_PATH],
+      entryPoints: [...UNBUNDLED, ...STARTED_BY_PATH],
       conditions,
       bundle: true,
       format: 'esm',

@@ -3,7 +3,7 @@
  * none of our packages. So this installs them as they are published, bundles them, and removes what is then unused.
  */
 import { existsSync } from 'node:fs'
-import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { librariesOf, NOTICES, noticesOf } from './notices.mjs'
@@ -41,7 +41,6 @@ export async function buildRootPackage() {
   await installWorkspace()
   for (const folder of [TARBALLS, CONTENT]) await rm(folder, { recursive: true, force: true })
   await installPackages(await packPackages(CHECKOUT, TARBALLS))
-  await admitNode20()
   await fixRelease()
   await writeEntries()
   await writeBundles()
@@ -50,14 +49,9 @@ export async function buildRootPackage() {
 /** @type {() => Promise<void>} */
 async function writeEntries() {
   for (const [name, entry] of Object.entries(ENTRIES)) {
-    // A bundler would drop the functions for Node.js 20 where no entry asks for them.
-    await write(`${name}.js`, `import './node-version.cjs'\nexport * from './library/${name}.js'`)
+    await write(`${name}.js`, `export * from './library/${name}.js'`)
     await write(`${name}.d.ts`, `export * from '${entry}'`)
-    const check = "require('./node-version.cjs').checkNodeVersion(process.versions.node)"
-    await write(
-      `${name}.cjs`,
-      `${check}\nmodule.exports = require('./library/all.cjs')['${entry}']()`,
-    )
+    await write(`${name}.cjs`, `module.exports = require('./library/all.cjs')['${entry}']()`)
   }
   const command = "import './command/main.js'"
   await writeFile(join(CONTENT, 'main.js'), `#!/usr/bin/env node\n${command}\n`, { mode: 0o755 })
@@ -84,7 +78,7 @@ async function installPackages(tarballs) {
     `@holdfast/${name}`,
     tarballs[`@holdfast/${name}`],
   ])
-  const dependencies = { ...Object.fromEntries(ours), 'core-js': '3.52.0' }
+  const dependencies = Object.fromEntries(ours)
   await write('package.json', JSON.stringify({ dependencies, overrides: tarballs }))
   const plain = ['--ignore-scripts', '--no-bin-links', '--no-package-lock', '--no-audit']
   await run(CONTENT, ['npm', 'install', '--prefer-offline', ...plain])
@@ -93,30 +87,13 @@ async function installPackages(tarballs) {
   await rm(join(CONTENT, 'node_modules/.package-lock.json'), { force: true })
 }
 
-/** Each process and thread of Holdfast loads the module that this replaces. @type {() => Promise<void>} */
-async function admitNode20() {
-  for (const file of ['node-version.cjs', 'polyfills.cjs']) {
-    await copyFile(new URL(file, import.meta.url), join(CONTENT, file))
-  }
-  const check = "export { checkNodeVersion } from '../../../../node-version.cjs'"
-  await replaceModule('primitives/dist/node-version.js', check)
-}
-
 /** A node reads its release from its manifest, which no bundle has beside it. @type {() => Promise<void>} */
 async function fixRelease() {
   const { version } = JSON.parse(await readFile(join(CHECKOUT, 'package.json'), 'utf8'))
-  await replaceModule(
-    'node/dist/host/release.js',
-    `export const releaseOfNode = () => '${version}'`,
-  )
-}
-
-/** @type {(path: string, text: string) => Promise<void>} */
-async function replaceModule(path, text) {
-  const replaced = `node_modules/@holdfast/${path}`
+  const replaced = 'node_modules/@holdfast/node/dist/host/release.js'
   // The read fails when the module has moved.
   await readFile(join(CONTENT, replaced))
-  await write(replaced, text)
+  await write(replaced, `export const releaseOfNode = () => '${version}'`)
 }
 
 /** @type {() => Promise<void>} */
@@ -125,12 +102,9 @@ async function writeBundles() {
   const { THREADS, WS, writeThreadCode } = await import('./bundles.mjs')
   const { COMMAND, writeCommand, writeLibrary } = await import('./few-files.mjs')
   const { prune } = await import('./prune.mjs')
-  const preloads = [join(CONTENT, 'node-version.cjs')]
   const inThreads = []
   for (const [name, thread] of Object.entries(THREADS)) {
-    inThreads.push(
-      ...(await writeThreadCode(join(CONTENT, 'node_modules', name), thread, preloads)),
-    )
+    inThreads.push(...(await writeThreadCode(join(CONTENT, 'node_modules', name), thread)))
   }
   await writeLibrary(CONTENT, ENTRIES)
   await writeCommand(CONTENT)

@@ -21,7 +21,7 @@ interface CondaPackage {
   readonly link: { readonly source: string }
 }
 
-const SPEC = 'nodejs=24'
+const SPEC = 'nodejs=26'
 const NODE = 'bin/node'
 const GLIBC = /^(lib(c|m|dl|rt|pthread|resolv|util)|ld-linux[\w-]*)\.so\.\d$/
 const GPL = new URL('../pack/licences/GPL-3.0.txt', import.meta.url)

@@ -9,7 +9,7 @@ let consumer: Consumer
 
 beforeAll(async () => {
   const ours = ['@holdfast/client', '@holdfast/node', '@holdfast/cli']
-  consumer = await createConsumer(ours, { '@types/node': '22' })
+  consumer = await createConsumer(ours, { '@types/node': '26' })
 })
 afterAll(() => consumer.remove())
 
@@ -27,12 +27,8 @@ test.each([
 ])('a Node.js that cannot require @holdfast/%s is told that it is too old', async (entry) => {
   const program = `Object.defineProperty(process.versions, 'node', { value: '22.11.0' })
       require('@holdfast/${entry}')`
-  const said = await consumer.run(process.execPath, [
-    '--no-experimental-require-module',
-    '--eval',
-    program,
-  ])
-  expect(said).toContain('Holdfast needs Node.js 22.12 or later, and this is 22.11.0')
+  const said = await consumer.run(process.execPath, ['--no-require-module', '--eval', program])
+  expect(said).toContain('Holdfast needs Node.js 26 or later, and this is 22.11.0')
 })
 
 test('npx finds the command', async () => {
@@ -56,13 +52,3 @@ test('a compiler that does not read `exports` finds the types', async () => {
     typesVersions: { '*': { recipes: ['./dist/recipes/index.d.ts'] } },
   })
 })
-
-test.each(['README.md', 'packages/client/README.md'])(
-  'the first example of %s needs no `using`, which Node.js 22 lacks',
-  async (readme) => {
-    const text = await readFile(new URL(`../../../${readme}`, import.meta.url), 'utf8')
-    const [, example] = /```ts\n(.*?)```/s.exec(text) ?? []
-    expect(example).not.toContain('await using')
-    expect(example).toContain('await cluster.close()')
-  },
-)

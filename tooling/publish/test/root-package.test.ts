@@ -59,7 +59,7 @@ test.each(['node', 'client'])("the text of the %s's thread needs little memory",
 
 test('its notice lists each library in it', () => {
   const found = librariesIn(installed)
-  expect(found).toEqual(expect.arrayContaining(['zod', 'core-js']))
+  expect(found).toEqual(expect.arrayContaining(['zod', 'cross-spawn']))
   expect(listedIn(content)).toEqual(expect.arrayContaining([...found, 'ws', 'pg']))
 })
 
@@ -89,7 +89,7 @@ test('both module formats export what the packages do, with the same class names
       const original = namesOf(require('node:module').createRequire(folder)(entry))
       for (const ending of ['.js', '.cjs']) assert.deepEqual(namesOf(require(bundle + ending)), original)
     }`
-  expect(await consumer.run(process.execPath, ['--no-warnings', '--eval', program])).toBe('')
+  expect(await consumer.run(process.execPath, ['--eval', program])).toBe('')
 })
 
 test('the types of each entry are complete', async () => {
@@ -105,5 +105,5 @@ test.each(['import.mjs', 'blocked.mjs'])('%s takes locks', async (file) => {
 
 test('embed has its thread', async () => {
   const program = "import('./embedded.mjs').then((it) => it.blockEmbedded(0)).then(console.log)"
-  expect(await consumer.run(process.execPath, ['--no-warnings', '-e', program])).toBe('done\n')
+  expect(await consumer.run(process.execPath, ['-e', program])).toBe('done\n')
 })

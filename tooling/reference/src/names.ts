@@ -23,7 +23,7 @@ export interface Surface {
 export const COMPILER: ts.CompilerOptions = {
   strict: true,
   module: ts.ModuleKind.NodeNext,
-  lib: ['lib.es2024.d.ts', 'lib.esnext.disposable.d.ts'],
+  lib: ['lib.es2025.d.ts', 'lib.esnext.disposable.d.ts'],
   types: ['node'],
   typeRoots: [join(ROOT, 'node_modules/@types')],
 }

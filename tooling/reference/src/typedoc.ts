@@ -61,7 +61,7 @@ export async function describe(
     const compilerOptions = {
       ...COMPILER,
       module: 'nodenext',
-      lib: ['es2024', 'esnext.disposable'],
+      lib: ['es2025', 'esnext.disposable'],
     }
     const tsconfig = write('tsconfig.json', JSON.stringify({ compilerOptions }))
     const entryPoints = [...modules].map(([name, code]) => write(`${name}.mts`, code))

@@ -12,7 +12,7 @@ const sound: Manifest = {
   license: 'MIT',
   type: 'module',
   sideEffects: false,
-  engines: { node: '>=22.12' },
+  engines: { node: '>=26' },
   files: ['dist', 'README.md', '!dist/.tsbuildinfo'],
   exports: {
     '.': {
@@ -59,7 +59,7 @@ describe('a seeded fault is seen', () => {
     ['a missing description', { description: '' }],
     ['another licence', { license: 'ISC' }],
     ['side effects', { sideEffects: true }],
-    ['an older Node.js', { engines: { node: '>=20' } }],
+    ['an older Node.js', { engines: { node: '>=24' } }],
     ['more files than agreed', { files: ['dist', 'src', 'README.md', '!dist/.tsbuildinfo'] }],
     ['another build', { scripts: { build: 'true', 'check:package': 'publint' } }],
     ['no package check', { scripts: { build: 'tsc -b tsconfig.build.json' } }],

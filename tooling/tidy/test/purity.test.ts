@@ -103,6 +103,6 @@ describe('the pure packages', () => {
   test('have the base whose library is the language alone', () => {
     expect(readText('tooling/config/tsconfig.pure.json')).not.toContain('compilerOptions')
     const base: unknown = JSON.parse(readText('tsconfig.base.json'))
-    expect(base).toMatchObject({ compilerOptions: { lib: ['ES2024'], types: [] } })
+    expect(base).toMatchObject({ compilerOptions: { lib: ['ES2026'], types: [] } })
   })
 })

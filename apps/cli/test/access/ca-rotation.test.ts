@@ -86,7 +86,6 @@ test('a CA file that was never readable is an error', async () => {
 /** A certificate that only `tls.setDefaultCACertificates` makes this process trust. */
 async function trustedByDefault(skip) {
   skip(spawnSync('openssl', ['version']).status !== 0, 'needs openssl')
-  skip(!('setDefaultCACertificates' in tls), 'needs Node.js 22.19')
   const [pair, before] = [selfSigned(await folderOfTest(), 'own'), tls.getCACertificates()]
   tls.setDefaultCACertificates([pair.cert])
   onTestFinished(() => tls.setDefaultCACertificates(before))

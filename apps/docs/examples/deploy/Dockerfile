@@ -1,6 +1,6 @@
 # The image has the release of your checkout. Pack it into this folder first:
 #   npx -y pnpm@12 --dir /path/to/holdfast tarballs "$PWD"
-ARG BASE=node:24-slim
+ARG BASE=node:26-slim
 FROM $BASE
 COPY holdfast.tgz /opt/
 RUN npm install --global --offline /opt/holdfast.tgz

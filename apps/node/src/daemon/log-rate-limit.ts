@@ -31,8 +31,7 @@ export class LogRateLimit {
   /** True when the line may be written. With `isRecurring` the same line is written once a minute. */
   takes(event: string, line: string, isRecurring: boolean): boolean {
     this.#timer ??= setTimeout(() => this.#endMinute(), MINUTE_MS).unref()
-    const lines = this.#lines.get(event) ?? { written: new Set(), leftOut: 0 }
-    this.#lines.set(event, lines)
+    const lines = this.#lines.getOrInsertComputed(event, () => ({ written: new Set(), leftOut: 0 }))
     // Non-recurring lines are not deduplicated, so each gets a unique key.
     const key = isRecurring ? line : lines.written.size
     const most = AUDIT_EVENTS.test(event) ? AUDIT_LINES_MAX : LINES_MAX

@@ -1,6 +1,6 @@
 /**
  * Tunes V8 to keep the daemon's memory close to what its locks need. By default V8 grows the young generation
- * to 128 MiB, lets garbage reach several times the live heap, and retains both for minutes. Embedded nodes
+ * to 64 MiB, lets garbage reach several times the live heap, and retains both for minutes. Embedded nodes
  * leave heap tuning to the application.
  */
 import { PerformanceObserver } from 'node:perf_hooks'

@@ -8,7 +8,7 @@ export async function startNode(
   options: NodeOptions | StoreNodeOptions,
   thread: boolean,
 ): Promise<LocalNode> {
-  checkNodeVersion(process.versions.node)
+  checkNodeVersion(process.versions)
   if (!thread) return await startOnThisLoop(options)
   const { startThreadedNode } = await import('../thread/threaded-node.ts')
   const threaded = await startThreadedNode(options)

@@ -1,6 +1,6 @@
 /**
  * Estimates the maximum size of V8's old generation. V8 reports a single limit that includes the young
- * generation, which takes 3 to 192 MiB depending on the host's memory and the Node.js version.
+ * generation, which takes 6 to 96 MiB depending on the host's memory.
  */
 import { totalmem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
@@ -21,9 +21,8 @@ export interface HeapFacts {
 export function heapBytesMax({ limit, memory, flags }: HeapFacts = ownFacts()): number {
   const old = sizeIn(flags, 'old')
   if (old !== undefined) return Math.min(old, limit)
-  // The young generation takes three semi-spaces. They are largest in Node.js 24: 1/64 of memory, up to 64
-  // MiB.
-  const semi = sizeIn(flags, 'semi') ?? Math.min(memory / 64, 64 * MIB)
+  // The young generation takes three semi-spaces. By default each has 1/128 of memory, from 2 to 32 MiB.
+  const semi = sizeIn(flags, 'semi') ?? Math.min(Math.max(memory / 128, 2 * MIB), 32 * MIB)
   return Math.max(limit / 8, limit - 3 * 2 ** Math.ceil(Math.log2(semi)))
 }
 

@@ -106,8 +106,7 @@ export class GuardedDispatcher implements ClientDispatcher, RestrictedSession, V
     }
     this.user = user
     this.#token?.compare(users())
-    const others = slots.get(user.name) ?? new Set()
-    slots.set(user.name, others)
+    const others = slots.getOrInsertComputed(user.name, () => new Set())
     open.add(this)
     this.#slot = new QuotaSlot(others)
     const refusal = this.#slot.begin(user)

@@ -100,7 +100,7 @@ export async function createDaemonNode(
   given: NodeOptions | StoreNodeOptions,
   defaults: DaemonDefaults & Pick<IncarnationOptions, 'isThreaded'> = embedDefaults(given),
 ): Promise<DaemonNode> {
-  checkNodeVersion(process.versions.node)
+  checkNodeVersion(process.versions)
   const options = withTransport(withName(given))
   checkOptions(options)
   if (options.exclusiveName === true && given.name === undefined) {

@@ -54,19 +54,19 @@ test('a node lowers its limit only above three quarters of the heap, and lifts i
   expect([0.76, 0.75, 0.71, 0.7].map(isShortAt)).toEqual([true, undefined, undefined, false])
 })
 
-// The limits and the true sizes are those that these releases report with so much memory, in MiB.
+// The limits and the true sizes are those that Node.js 26 reports with so much memory, in MiB.
 test.each([
-  ['24 in a small container', 512, '', 259, 256],
-  ['24 in a container of 1 GiB', 1_024, '', 560, 512],
-  ['24 on a large machine', 16_384, '', 4_288, 4_096],
-  ['22 on a large machine', 16_384, '', 4_144, 4_096],
-  ['22 with a small heap', 16_384, '--max-old-space-size=512 --max_old_space_size=128', 176, 128],
-  ['24 with little room for new objects', 16_384, '--max-semi-space-size=20', 4_192, 4_096],
-])('a node knows its heap within a tenth: Node.js %s', (...row) => {
+  ['in a tiny container', 128, '', 262, 256],
+  ['in a small container', 512, '', 268, 256],
+  ['in a container of 1.5 GiB', 1_536, '', 816, 768],
+  ['on a large machine', 16_384, '', 4_192, 4_096],
+  ['with a small heap', 16_384, '--max-old-space-size=512 --max_old_space_size=128', 224, 128],
+  ['with a percentage', 1_024, '--max-old-space-size-percentage=75', 792, 768],
+  ['with much room for new objects', 1_024, '--max-semi-space-size=20', 608, 512],
+])('a node knows its heap %s', (...row) => {
   const [, memory, flags, limit, truth] = row
   const found = heapBytesMax({ limit: limit * MIB, memory: memory * MIB, flags }) / MIB
-  expect(found).toBeLessThanOrEqual(truth)
-  expect(found).toBeGreaterThan(0.9 * truth)
+  expect(found).toBe(truth)
 })
 
 if (isSweep)

@@ -1,7 +1,6 @@
 import { LockTimeoutError } from '@holdfast/client'
 import { messageOf } from '@holdfast/primitives/internal'
 import type { CompletionEvent, LockRange } from '@holdfast/session/internal'
-import { hexOfBytes } from './hex.ts'
 import type { CallResult } from './types.ts'
 
 /** By the `code` of the client's errors. */
@@ -36,7 +35,7 @@ export function callResultOf(completion: CompletionEvent): CallResult {
     token: token?.toString(),
     start,
     end,
-    value: value && hexOfBytes(value.bytes),
+    value: value?.bytes.toHex(),
     valid: value?.valid,
     demoted,
     alternate,

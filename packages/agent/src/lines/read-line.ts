@@ -3,7 +3,6 @@ import { messageOf, nearestName } from '@holdfast/primitives/internal'
 import { nameOfBytes, nameOfText } from '@holdfast/session'
 import type { LockRange } from '@holdfast/session/internal'
 import { FORMS, type Form, isCount } from './fields.ts'
-import { bytesOfHex } from './hex.ts'
 import { type CallLine, PROTOCOL_VERSION, type ProgramLine } from './types.ts'
 
 type Fields = Record<string, unknown>
@@ -79,7 +78,7 @@ function callOf(fields: Fields, form: Form): CallLine {
     throw new TypeError(`${kind} needs the field name, or nameHex`)
   const params: Fields = {}
   for (const key in fields) if (!TRANSLATED_FIELDS.has(key)) params[key] = fields[key]
-  if (fields['value'] !== undefined) params['value'] = bytesOfHex(fields['value'] as string)
+  if (fields['value'] !== undefined) params['value'] = Uint8Array.fromHex(fields['value'] as string)
   if ((fields['start'] ?? fields['end']) !== undefined) params['range'] = rangeIn(fields)
   const holds = (fields['holds'] as string | undefined)?.match(/\d+/g)?.map(Number)
   return {
@@ -100,7 +99,7 @@ function nameIn(fields: Fields, textKey: string, hexKey: string): string | undef
   const [text, hex] = [fields[textKey], fields[hexKey]] as readonly (string | undefined)[]
   if (hex === undefined) return text === undefined ? undefined : nameOfText(text)
   if (text !== undefined) throw new TypeError(`give ${textKey} or ${hexKey}, not both`)
-  return nameOfBytes(bytesOfHex(hex))
+  return nameOfBytes(Uint8Array.fromHex(hex))
 }
 
 function rangeIn({ start, end }: Fields): LockRange {

@@ -11,8 +11,7 @@ export class SpaceCounts {
 
   /** The result carries the count before the change. */
   change(token: string | undefined, space: string, change: unknown): CallResult {
-    const counts = this.#byToken.get(token) ?? new Map<string, number>()
-    this.#byToken.set(token, counts)
+    const counts = this.#byToken.getOrInsertComputed(token, () => new Map<string, number>())
     const count = counts.get(space) ?? 0
     const rises = change === 'up' || (change === 'first' && count === 0)
     if (rises && count === 0 && counts.size >= SPACES_MAX) {

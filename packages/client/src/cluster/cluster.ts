@@ -154,7 +154,7 @@ export async function openCluster(
 }
 
 export function createManager(given: ClusterOptions, dialBranch?: DialBranch): SessionManager {
-  checkNodeVersion(process.versions.node)
+  checkNodeVersion(process.versions)
   const options = plainOptions(given, OF_CLUSTER)
   const { onCallbackError } = options
   const bound = onCallbackError === undefined ? {} : { onCallbackError: inContext(onCallbackError) }

@@ -65,8 +65,7 @@ export class RunClaim {
     this.name = name
     this.#context = NamedLockspace.contextOf(lockspace)
     const connection = this.#context?.manager ?? lockspace
-    this.#abandoned = abandonedBy.get(connection) ?? new Map()
-    abandonedBy.set(connection, this.#abandoned)
+    this.#abandoned = abandonedBy.getOrInsertComputed(connection, () => new Map())
     this.#key = JSON.stringify([this.#context?.space, nameOf(name)])
     this.timeLeft = deadline(terms)
     this.plan = planRun(terms, dueAt)

@@ -54,7 +54,7 @@ export interface ClusterOptions {
   readonly detectDeadlocks?: boolean
   /**
    * Gives each callback an async context, so that `close` refuses none of its calls behind a timer or a job
-   * queue. Before Node.js 24 that slows each `await` while a callback runs. Default false; true in `embed` with `closeOn` or `drainMs`.
+   * queue. Default false; true in `embed` with `closeOn` or `drainMs`.
    */
   readonly trackWork?: boolean
   /** Lets a thread renew the leases while the program blocks. `connect` sets it. */

@@ -227,7 +227,7 @@ export function endTask(task: Task): void {
   task.hasContext = false
   task.outer = runningFrom(task.outer)
   context.tasks -= 1
-  // Before Node.js 24, an enabled storage slows each `await` of the process.
+  // Under `--no-async-context-frame`, an enabled storage slows each `await` of the process.
   if (context.tasks === 0) current.disable()
 }
 

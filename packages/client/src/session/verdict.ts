@@ -120,8 +120,10 @@ const pendingQueries = new WeakMap<Session, Map<string, Promise<unknown>>>()
 
 /** `undefined` without a timely answer. Many calls may time out at once, so they share queries. */
 function shared<Result>(session: Session, key: string, ask: () => Promise<Result>) {
-  const open = pendingQueries.get(session) ?? new Map<string, Promise<unknown>>()
-  pendingQueries.set(session, open)
+  const open = pendingQueries.getOrInsertComputed(
+    session,
+    () => new Map<string, Promise<unknown>>(),
+  )
   if (!open.has(key) && (open.size < QUERIES_MAX || key === 'members')) {
     const answer = ask()
       .catch(() => undefined)

@@ -244,8 +244,7 @@ function locksByMaster(
 ): ReadonlyMap<NodeId, readonly LockVersion[]> {
   const found = new Map<NodeId, Map<string, LockVersion>>()
   for (const { read, blocker } of deadlocks.flatMap(({ evidence }) => evidence)) {
-    const locks = found.get(read.master) ?? new Map<string, LockVersion>()
-    found.set(read.master, locks)
+    const locks = found.getOrInsertComputed(read.master, () => new Map<string, LockVersion>())
     for (const lock of [read.wait, blocker]) locks.set(nameOfVersion(lock), versionOf(lock))
   }
   return new Map([...found].map(([master, locks]) => [master, [...locks.values()]]))

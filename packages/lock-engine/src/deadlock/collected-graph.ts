@@ -163,8 +163,7 @@ export class CollectedGraph {
   }
 
   #clockOf(master: NodeId, behindBy: number): MasterClock {
-    const clock = this.#clocks.get(master) ?? { behindBy }
-    this.#clocks.set(master, clock)
+    const clock = this.#clocks.getOrInsertComputed(master, () => ({ behindBy }))
     clock.behindBy = Math.min(clock.behindBy, behindBy)
     return clock
   }

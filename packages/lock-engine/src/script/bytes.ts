@@ -28,7 +28,7 @@ export function writeBytes(bytes: Uint8Array): string {
 
 /** The machine-readable form: always `hex:`. */
 export function writeHex(bytes: Uint8Array): string {
-  return `hex:${Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')}`
+  return `hex:${bytes.toHex()}`
 }
 
 /** A name in the form of the lock engine: one character for each byte. */

@@ -47,8 +47,7 @@ class Options {
     const claims = [{ mode: copy.granted, range: copy.range }, ...(next ? [next] : [])]
     this.#byCopy.set(copy, claims)
     for (const { mode, range } of claims) {
-      const tree = this.#byMode.get(mode) ?? new IntervalTree()
-      this.#byMode.set(mode, tree)
+      const tree = this.#byMode.getOrInsertComputed(mode, () => new IntervalTree())
       tree.add(range, { copy })
     }
   }

@@ -31,7 +31,7 @@ export async function customTransport(
   options: Options,
 ): Promise<Transport> {
   const { identity } = options
-  const inner: Transport = await (async () => create(identity))().catch((cause: unknown) => {
+  const inner: Transport = await Promise.try(() => create(identity)).catch((cause: unknown) => {
     if (cause instanceof TypeError || TransportError.is(cause)) throw cause
     const code = identity.role === 'client' ? 'unreachable' : 'listen-failed'
     throw new TransportError(code, 'transport', messageOf(cause), { cause })

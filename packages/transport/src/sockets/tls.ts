@@ -49,7 +49,7 @@ export function listenerTls(options: SocketTransportOptions): TlsOptions | undef
   }
 }
 
-/** As in Node.js, of which 22.23, 24.17, 24.18, 26.4 and 26.5 match no IPv6 address (nodejs/node#64144). */
+/** As in Node.js, of which 26.4 and 26.5 match no IPv6 address (nodejs/node#64144). */
 function checkServerIdentity(host: string, cert: PeerCertificate): Error | undefined {
   const hasAddress = isIPv6(host) && new X509Certificate(cert.raw).checkIP(host) !== undefined
   return hasAddress ? undefined : nodeTls.checkServerIdentity(host, cert)

@@ -109,8 +109,10 @@ export class Strangers {
   }
 
   #enter(pending: PendingConnection): void {
-    const queue = this.#byNetwork.get(pending.network) ?? new Queue<PendingConnection>()
-    this.#byNetwork.set(pending.network, queue)
+    const queue = this.#byNetwork.getOrInsertComputed(
+      pending.network,
+      () => new Queue<PendingConnection>(),
+    )
     queue.addLast(pending)
     this.#unauthenticatedCount += 1
   }

@@ -45,8 +45,7 @@ export async function openStore(path: string, writeEvent: HistoryWriter): Promis
   const cells = new Map<string, Cell>()
   const lastWrites = new Map<string, number>()
   const answer = (call: StoreCall): StoreAnswer => {
-    const cell = cells.get(call.name) ?? { value: 0, newest: 0n }
-    cells.set(call.name, cell)
+    const cell = cells.getOrInsertComputed(call.name, () => ({ value: 0, newest: 0n }))
     const token = BigInt(call.token)
     const isAccepted = token >= cell.newest
     if (isAccepted) cell.newest = token

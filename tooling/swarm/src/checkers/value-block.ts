@@ -346,7 +346,7 @@ function numbersOf(era: number): SequenceNumbers {
 
 function textOf(bytes: Uint8Array): string {
   if (bytes.every((byte) => byte === 0)) return INITIAL
-  return `value ${Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')}`
+  return `value ${bytes.toHex()}`
 }
 
 function newValue(era: number): ValueOfResource {

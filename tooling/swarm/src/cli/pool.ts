@@ -47,7 +47,6 @@ export async function playSeeds(options: PoolOptions): Promise<void> {
     fork(workerPath, options.plant === undefined ? [] : [options.plant], {
       execArgv: [
         '--conditions=@holdfast/source',
-        '--disable-warning=ExperimentalWarning',
         '--disable-warning=HoldfastFallbackWarning',
         '--disable-warning=HoldfastBlockWarning',
         '--disable-warning=HoldfastCloseWarning',

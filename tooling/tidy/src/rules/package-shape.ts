@@ -21,7 +21,7 @@ export function findShapeFaults(reviewed: PackageUnderReview): readonly string[]
     [manifest.license === 'MIT', 'needs the licence MIT'],
     [manifest.type === 'module', 'must be an ES module'],
     [manifest.sideEffects === false, 'must declare sideEffects: false'],
-    [manifest.engines?.['node'] === '>=22.12', 'must declare engines.node >=22.12'],
+    [manifest.engines?.['node'] === '>=26', 'must declare engines.node >=26'],
     [
       manifest.files?.join() === 'dist,README.md,!dist/.tsbuildinfo',
       'must publish exactly dist and README.md, without dist/.tsbuildinfo',

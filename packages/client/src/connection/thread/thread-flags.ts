@@ -3,10 +3,10 @@ import type { WorkerOptions } from 'node:worker_threads'
 
 /** These would run code of the program once more, or wait for a debugger of the thread's own. */
 const UNWANTED =
-  /^(-r|--require|--import|--(experimental-)?loader|--inspect-(brk|wait)|--experimental-(default-)?config-file)(=|$)/
+  /^(-r|--require|--import|--(experimental-)?loader|--inspect-(brk|wait)|--(experimental-(default-)?)?config-file)(=|$)/
 /** What the thread needs to find its modules and the nodes. Node.js refuses many other flags for a thread. */
 const NEEDED =
-  /^(-C|--conditions|--preserve-symlinks|--experimental-(strip|transform)-types|--dns-result-order|--(no-)?network-family-autoselection|--tls-m(in|ax)-v[\d.]+|--no-warnings)(=|$)/
+  /^(-C|--conditions|--preserve-symlinks|--(experimental-)?strip-types|--dns-result-order|--(no-)?network-family-autoselection|--tls-m(in|ax)-v[\d.]+|--no-warnings)(=|$)/
 /** With Yarn's Plug'n'Play, these files find all modules. */
 const YARN = /^--(require|experimental-loader)=.*\.pnp\.(cjs|loader\.mjs)$/
 /** The flags above whose value may be the next argument. */

@@ -3,11 +3,11 @@ import type { Cluster } from '@holdfast/client'
 import { embed } from '@holdfast/node'
 import { postgres } from '@holdfast/store-postgres'
 import { compared, median, medians, thousands } from './measure/compare.ts'
-import { FEATURES, type Feature, plainPair, type Setting } from './measure/feature-cases.ts'
 import { latencies, onNewNames, type Pair, runLanes } from './measure/lanes.ts'
 import type { MeasureOptions } from './measure/row.ts'
 import { tableOf } from './measure/table.ts'
 import { startPostgres } from './peers/postgres.ts'
+import { FEATURES, type Feature, plainPair, type Setting } from './rows/feature-cases.ts'
 import { startDaemons } from './sides/daemons.ts'
 
 const ROUNDS = 5

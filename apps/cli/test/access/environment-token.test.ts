@@ -97,7 +97,7 @@ test('the command hides the token of a file from an address that HOLDFAST_ADDRES
 test('the keepalive thread of a blocked program hides it, too', async () => {
   const { address, heard } = await startProxy()
   const script = `
-    const { connect } = await import('${import.meta.resolve('../../../../packages/client/src/index.ts')}')
+    const { connect } = await import('${import.meta.resolve('@holdfast/client')}')
     await using cluster = await connect('${address}')
     const block = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)
     await cluster.lockspace('shop').request('blocked', block)`

@@ -1,4 +1,5 @@
 import { PassThrough } from 'node:stream'
+import { text } from 'node:stream/consumers'
 import pc from 'picocolors'
 import { expect, test } from 'vitest'
 import { runInteractive } from '../../src/shell/interactive.ts'
@@ -23,7 +24,7 @@ async function endOf(typed: string): Promise<string> {
   })
   input.write(typed)
   await ended
-  return String(screen.read())
+  return await text(screen.end())
 }
 
 const toStartOfLine = '\u001b[1G'

@@ -16,6 +16,7 @@ async function freePort(): Promise<number> {
 }
 
 test('three whole nodes run over UDP, which is not ordered and loses what it likes', async () => {
+  // @boundaries-ignore No package exports its examples.
   const { udpTransport } = await import(example.href)
   const places = new Map<string, number>()
   for (const name of ['n1', 'n2', 'n3']) places.set(name, await freePort())

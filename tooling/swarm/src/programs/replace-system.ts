@@ -34,6 +34,8 @@ export function replaceSystem(): void {
 
 /** Loads what the client library would start in a thread, and what `embed` loads late. Call this before the first program connects. */
 export async function loadConnectionThread(): Promise<void> {
+  // @boundaries-ignore No package exports the code of its threads.
   await (await import(`${client}connection/thread/connection-thread.ts`)).loadDriver()
+  // @boundaries-ignore No package exports the code of its threads.
   await import(`${node}thread/threaded-node.ts`)
 }

@@ -11,8 +11,8 @@ import {
 } from '@holdfast/client/recipes'
 import { webLocks } from '@holdfast/client/web-locks'
 import { fencedRow } from '@holdfast/store-postgres'
+import type { Pair } from '../measure/lanes.ts'
 import { connectToPostgres } from '../peers/postgres.ts'
-import type { Pair } from './lanes.ts'
 
 export interface Setting {
   readonly cluster: Cluster

@@ -11,8 +11,8 @@ beforeAll(async () => {
 })
 afterAll(() => consumer.remove())
 
-/** The first release that is supported, and the latest. */
-describe.each(['26.0.0', '26'])('Node.js %s', (version) => {
+/** The first supported release that conda-forge has, and the latest. */
+describe.each(['26.1.0', '26'])('Node.js %s', (version) => {
   let node: string
   beforeEach(async ({ skip }) => {
     skip(whyNoOtherNodes !== undefined, whyNoOtherNodes)

@@ -4,7 +4,6 @@
  * A new cluster id alone proves nothing, since a cluster may be created again behind the same addresses. The proof is
  * that the known cluster still grants leases after the new one has.
  */
-import { setMaxListeners } from 'node:events'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionPort } from '@holdfast/session/internal'
 import {
@@ -67,7 +66,6 @@ export class ClusterWatch {
 
   #start(): void {
     const controller = new AbortController()
-    setMaxListeners(0, controller.signal)
     const timer = setInterval(() => this.#poll(), POLL_MS).unref()
     this.#watching = controller.signal
     this.#stop = (): void => {

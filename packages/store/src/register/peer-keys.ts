@@ -9,7 +9,7 @@ import {
   hkdfSync,
   type KeyObject,
 } from 'node:crypto'
-import { once, setMaxListeners } from 'node:events'
+import { once } from 'node:events'
 import type { RegisterCore } from '@holdfast/membership/internal'
 import type { PairCredentials, PeerKeys } from './pair-credentials.ts'
 
@@ -133,7 +133,6 @@ export class StorePeerKeys implements PeerKeys {
     if (secret === undefined) return undefined
     this.#shared ??= { secret, end: new AbortController() }
     const revoked = this.#shared.end.signal
-    setMaxListeners(0, revoked)
     return { token: secret, sharedKey: secret, revoked }
   }
 

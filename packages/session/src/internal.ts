@@ -82,6 +82,7 @@ export {
   ADMIN_PREFIX,
   firstSecretIn,
   isAdminHandshake,
+  MEMBER_PROGRAM,
   offerIn,
   secretOfBranch,
   textOfOffer,

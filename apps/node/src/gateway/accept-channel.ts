@@ -1,7 +1,10 @@
+import { MEMBER_PROGRAM } from '@holdfast/session/internal'
 import type { Channel } from '@holdfast/transport'
 
 /** What the choice needs of a channel. The simulator's connections have no more. */
-type Incoming = Pick<Channel, 'close'> & { readonly remote: Pick<Channel['remote'], 'role'> }
+type Incoming = Pick<Channel, 'close'> & {
+  readonly remote: Pick<Channel['remote'], 'role' | 'node'>
+}
 
 interface Acceptors<Accepted> {
   readonly peers: { accept(channel: Accepted): void }
@@ -19,6 +22,8 @@ export function acceptChannel<Accepted extends Incoming>(
   { peers, gateway, register }: Acceptors<Accepted>,
 ): void {
   if (channel.remote.role !== 'client') peers.accept(channel)
+  // The program of a member relies on its own node's lease (H1 in `moves.md`).
+  else if (channel.remote.node === MEMBER_PROGRAM) gateway.accept(channel)
   else if (register?.noteClient() !== false) gateway.accept(channel)
   else channel.close('the node cannot update its PID file in the temporary directory')
 }

@@ -1,6 +1,6 @@
 /** The server side of client connections: decodes calls from frames, and encodes events. */
 import type { SessionCall, SessionEvent } from '@holdfast/session'
-import { type OwnCall, offerIn, refusalOf } from '@holdfast/session/internal'
+import { MEMBER_PROGRAM, type OwnCall, offerIn, refusalOf } from '@holdfast/session/internal'
 import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
 import { isPidFree } from '@holdfast/store/internal'
 import type { Channel } from '@holdfast/transport'
@@ -118,7 +118,8 @@ class ClientChannel implements Reader {
     this.#writer = createEventWriter(wire)
     this.#reader = createCallReader(wire)
     const { remote, from } = channel
-    const program = { label: remote.node, ...(from === undefined ? {} : { from }) }
+    const ofMember = remote.node === MEMBER_PROGRAM && { ofMember: remote.incarnation }
+    const program = { label: remote.node, ...(from === undefined ? {} : { from }), ...ofMember }
     const onEvents = (events: readonly SessionEvent[]): void => {
       for (const event of events) this.#send(event)
     }

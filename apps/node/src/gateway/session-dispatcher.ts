@@ -29,13 +29,15 @@ export interface SessionDispatcher {
    * The connection is closed, but the session lease may still be valid. The locks are freed when it expires.
    */
   abandon(session: SessionNumber): void
+  /** See the input `branch-pinned`. */
+  pin(session: SessionNumber, secret: string, host: string | undefined): void
   /** Delivers events from the state machine to a session. */
   deliver(session: SessionNumber, events: readonly SessionEvent[]): void
   /** Lifts backpressure: the node has room for further calls of a paused session. */
   hasRoom(session: SessionNumber): void
   /** Tells every session that the node stops. */
   closeAll(): void
-  /** Tells that to the sessions within this process only. True if no session is left: all are `gone`. */
+  /** Tells that to the sessions within this process only. True if no session is left that relies on this node's lease. */
   closeEmbedded(): boolean
   /** The number of sessions that are open, or abandoned with a lease that may still be valid. */
   size(): number
@@ -44,7 +46,7 @@ export interface SessionDispatcher {
 /** What the connection reveals about its client. */
 export type SessionLabel = Pick<
   Extract<NodeInput, { readonly kind: 'session-opened' }>,
-  'label' | 'from' | 'login' | 'mayAdminister' | 'isEmbedded'
+  'label' | 'from' | 'login' | 'mayAdminister' | 'isEmbedded' | 'ofMember'
 >
 
 /** The part of the dispatcher that one connection uses. */
@@ -57,6 +59,7 @@ interface Program {
   readonly onEvents: OnEvents
   readonly flowControl: FlowControl | undefined
   readonly isEmbedded?: boolean | undefined
+  readonly ofMember?: string | undefined
   /** True once the state machine has closed the session. */
   isOver: boolean
 }
@@ -79,7 +82,8 @@ export function createSessionDispatcher(
         queueMicrotask(() => onEvents(STOPPED))
         return last
       }
-      programs.set(last, { onEvents, flowControl, isOver: false, isEmbedded: program.isEmbedded })
+      const { isEmbedded, ofMember } = program
+      programs.set(last, { onEvents, flowControl, isOver: false, isEmbedded, ofMember })
       put({ kind: 'session-opened', session: last, ...program })
       return last
     },
@@ -101,6 +105,7 @@ export function createSessionDispatcher(
       else programs.set(session, ABANDONED)
       put({ kind: 'session-abandoned', session })
     },
+    pin: (session, secret, host) => void put({ kind: 'branch-pinned', session, secret, host }),
     deliver(session, events) {
       const program = programs.get(session)
       if (program === undefined || program.isOver) return
@@ -123,7 +128,7 @@ export function createSessionDispatcher(
     closeEmbedded() {
       for (const [session, { isEmbedded }] of programs)
         if (isEmbedded) this.deliver(session, STOPPED)
-      return !isClosed && programs.size === 0
+      return !isClosed && [...programs.values()].every(({ ofMember }) => ofMember !== undefined)
     },
     size: () => programs.size,
   }

@@ -89,7 +89,7 @@ export class NodeParts {
       release: options.release,
       sessionManager: this.sessionManager,
       routes: this.routes.table,
-      directory: () => this.#directory(options),
+      directory: (session) => this.#directory(options, session),
       outbox: this.outbox,
       adminCommands: this.adminCommands,
       view: () => this.membership.view,
@@ -104,11 +104,16 @@ export class NodeParts {
 
   /**
    * The directory that clients use to open direct sessions (branches). Empty under a per-session lock limit,
-   * which branches would multiply.
+   * which branches would multiply. A joining node could not pin those of its own program.
    */
-  #directory({ engineLimits }: NodeMachineOptions): NonNullable<ReturnType<typeof directoryOf>> {
+  #directory(
+    { engineLimits }: NodeMachineOptions,
+    session: number,
+  ): NonNullable<ReturnType<typeof directoryOf>> {
     const isFit =
-      engineLimits?.locksPerSessionMax === undefined && this.sessionManager.hasRoomForBranches
+      engineLimits?.locksPerSessionMax === undefined &&
+      this.sessionManager.hasRoomForBranches &&
+      (this.sessionManager.isRemote(session) || this.routes.barrier.hasOpened)
     const { view } = this.membership
     return (isFit ? directoryOf(view, this.self.node) : undefined) ?? []
   }
@@ -145,6 +150,8 @@ export class NodeParts {
       replace: (session) => this.sessionManager.lifetimes.replace(session),
       free: (session) => this.sessionManager.free(session),
       revoke: (session, detail, now) => this.sessionManager.lifetimes.revoke(session, detail, now),
+      endNow: (session, now) => this.sessionManager.lifetimes.endNow(session, now),
+      recall: (session, secret) => this.outbox.notify(session, { kind: 'recall', secret }),
     })
   }
 

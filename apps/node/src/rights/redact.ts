@@ -9,7 +9,7 @@ type Unredacted =
   | ('opened' | 'pong' | 'leaving' | 'closed' | 'revoking' | 'recovery')
   | ('blocking' | 'queued' | 'lost')
   | ('purged' | 'space' | 'refused' | 'revoked' | 'saved' | 'reserved' | 'ordered')
-  | ('attached' | 'registered' | 'replay' | 'resumed' | 'moving' | 'moved')
+  | ('attached' | 'registered' | 'recall' | 'replay' | 'resumed' | 'moving' | 'moved')
 
 export function visibleTo(
   viewer: Viewer,

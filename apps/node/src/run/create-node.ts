@@ -10,7 +10,7 @@ import { checkNodeVersion, defined, plainOptions } from '@holdfast/primitives/in
 import type { NodeStatus, SessionPort } from '@holdfast/session/internal'
 import type { HostRegister, ProofOfDeath } from '@holdfast/store/register'
 import { delay } from '@holdfast/transport/timers'
-import { createLocalPort } from '../gateway/local-port.ts'
+import { createLocalPort, type LocalPort } from '../gateway/local-port.ts'
 import { ensureClientToken } from '../host/client-token.ts'
 import { locksForHeap } from '../host/memory.ts'
 import { atExit } from '../host/process-exit.ts'
@@ -92,6 +92,7 @@ export interface LocalNode extends Node {
 export interface DaemonNode extends LocalNode {
   /** The size of the lock engine's tables. */
   rowCount(): number
+  openPort(): Promise<LocalPort>
   /** For a process that exits: stops, and tells the peers at once. Returns what the store should learn. Idempotent. */
   exit(): ProofOfDeath | undefined
 }
@@ -247,9 +248,9 @@ class RunningNode implements DaemonNode {
     return cluster
   }
 
-  async openPort(): Promise<SessionPort> {
-    const { dispatcher, engineNow } = await this.#running()
-    return createLocalPort(dispatcher, engineNow)
+  async openPort(): Promise<LocalPort> {
+    const { dispatcher, engineNow, reach } = await this.#running()
+    return createLocalPort(dispatcher, engineNow, reach)
   }
 
   async status(): Promise<NodeStatus> {

@@ -23,7 +23,7 @@ import { setImmediate, timeOfDay } from '@holdfast/transport/timers'
 import { acceptChannel } from '../gateway/accept-channel.ts'
 import { createGateway, GATEWAY_LIMITS, type Gateway } from '../gateway/gateway.ts'
 import { hotMessages } from '../gateway/hot-messages.ts'
-import type { EngineNow } from '../gateway/local-port.ts'
+import type { EngineNow, Reach } from '../gateway/local-port.ts'
 import { PeerWatch } from '../gateway/peer-watch.ts'
 import { createSessionDispatcher, type SessionDispatcher } from '../gateway/session-dispatcher.ts'
 import { idOfSecret } from '../gateway/session-id.ts'
@@ -48,6 +48,7 @@ import { messageOf } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
 import { announceExit } from './announce-exit.ts'
 import { membershipOptions } from './membership-options.ts'
+import { reachOf } from './reach-member.ts'
 import type { IncarnationOptions } from './transport-setup.ts'
 
 const PAUSE_MS: Millis = 2
@@ -125,6 +126,12 @@ export class RunningIncarnation {
       onUp: (peer) => this.put({ kind: 'peer-up', peer }),
       observe: (fact) => this.#onPeerFact(fact),
     })
+  }
+
+  /** `undefined` where this node's program can open no branches. */
+  get reach(): Reach | undefined {
+    const { options, incarnation } = this.#parts
+    return reachOf(options, incarnation, () => this.#machine?.view)
   }
 
   readonly engineNow: EngineNow = (now) => {

@@ -1,6 +1,11 @@
 /** The program's ends of its sessions. They carry batches of calls and events in the wire format. */
 import { MessageChannel, type MessagePort } from 'node:worker_threads'
-import { createChannelPort, readLeaseUpdates } from '@holdfast/client/internal'
+import {
+  createChannelPort,
+  type HomeNode,
+  type PortWithHome,
+  readLeaseUpdates,
+} from '@holdfast/client/internal'
 import type { SessionPort, StandInLimits } from '@holdfast/session/internal'
 import type { Channel, ChannelEvents } from '@holdfast/transport'
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
@@ -34,11 +39,37 @@ export class ProgramPorts {
     })
   }
 
-  async open(limits: StandInLimits): Promise<SessionPort> {
-    this.#lastSession += 1
-    const session = this.#lastSession
+  async open(limits: StandInLimits): Promise<PortWithHome> {
+    const session = this.#nextSession()
     const news = limits.mayBlockMs > 0 ? new MessageChannel() : undefined
-    await this.#thread.call('openSession', session, limits, news?.port2)
+    const mayBranch = await this.#thread.call('openSession', session, limits, news?.port2)
+    return {
+      ...this.#portOf(session),
+      ...(news && { readNews: throttledReader(news.port1) }),
+      // Without keepalives, any block would end a session with branches, even one without locks.
+      ...(news && mayBranch && { home: this.#homeOf(session) }),
+    }
+  }
+
+  #nextSession(): number {
+    this.#lastSession += 1
+    return this.#lastSession
+  }
+
+  #homeOf(primary: number): HomeNode {
+    return {
+      reach: (node) => this.#thread.call('reach', primary, node),
+      openPort: async () => {
+        const session = this.#nextSession()
+        await this.#thread.call('openBranch', primary, session)
+        return this.#portOf(session)
+      },
+      // If the thread has ended, so has the primary session.
+      pin: (pin, port) => void this.#thread.call('pin', primary, pin, port).catch(() => undefined),
+    }
+  }
+
+  #portOf(session: number): SessionPort {
     const channel: Pick<Channel, 'send' | 'receive' | 'close'> = {
       send: (frame) => {
         this.#thread.notify('calls', session, textOfFrame(frame))
@@ -50,11 +81,7 @@ export class ProgramPorts {
       },
       close: () => this.#close(session),
     }
-    return {
-      ...createChannelPort(channel, SHARED_FRAME_BYTES),
-      isEmbedded: true,
-      ...(news && { readNews: throttledReader(news.port1) }),
-    }
+    return { ...createChannelPort(channel, SHARED_FRAME_BYTES), isEmbedded: true }
   }
 
   /** The program loses its locks. The call `exit` confirms that to the node, for all sessions. */

@@ -1,5 +1,6 @@
 /** The node's ends of the program's sessions. With `mayBlockMs` they send keepalives while the program blocks. */
 import type { MessagePort } from 'node:worker_threads'
+import { BranchWatch, type Pin } from '@holdfast/client/internal'
 import type { SessionEvent } from '@holdfast/session'
 import {
   isForStandIn,
@@ -13,25 +14,31 @@ import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/sess
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import { clearTimeout, setTimeout, sharedNow } from '@holdfast/transport/timers'
 import { FlushScheduler } from '../gateway/flush-scheduler.ts'
+import type { Branching, LocalPort } from '../gateway/local-port.ts'
 import { frameOfText, textOfFrame } from './frame-text.ts'
 import type { ToProgram } from './protocol.ts'
 
 /** Returns a function that closes all sessions. Call it only when the program has dropped their locks. */
-export function serveSessions(
-  program: ToProgram,
-  openPort: () => Promise<SessionPort>,
-): () => void {
+export function serveSessions(program: ToProgram, openPort: () => Promise<LocalPort>): () => void {
   const sessions = new Map<number, ThreadSession>()
+  const add = (session: number, port: LocalPort, keepalive?: Keepalive): void => {
+    const send = (frame: Uint8Array): void => program.notify('events', session, textOfFrame(frame))
+    sessions.set(session, new ThreadSession(port, send, keepalive))
+  }
+  const branchingOf = (primary: number): Branching => {
+    const branching = sessions.get(primary)?.branching
+    if (branching === undefined) throw new Error('the primary session has ended')
+    return branching
+  }
   program.serve({
     async openSession(session, limits, news) {
       const port = await openPort()
-      const send = (frame: Uint8Array): void =>
-        program.notify('events', session, textOfFrame(frame))
-      sessions.set(
-        session,
-        new ThreadSession(port, send, news && new Keepalive(port, limits, news)),
-      )
+      add(session, port, news && new Keepalive(port, limits, news))
+      return port.branching !== undefined
     },
+    reach: (primary, node) => branchingOf(primary).reach(node),
+    openBranch: (primary, session) => add(session, branchingOf(primary).openPort()),
+    pin: (primary, pin, port) => sessions.get(primary)?.pin(pin, port),
     listen: (session) => sessions.get(session)?.listen(),
     calls(session, frame) {
       const refusal = sessions.get(session)?.onFrame(frameOfText(frame))
@@ -52,11 +59,16 @@ class ThreadSession {
   readonly #reader = createCallReader(this.#wire)
   readonly #writer = createEventWriter(this.#wire)
   readonly #unsent: SessionEvent[] = []
+  /** By the secrets of the pinned branches. */
+  readonly #watches = new Map<string, BranchWatch>()
+  /** `undefined` once the session has ended. */
+  branching: Branching | undefined
   readonly #port: SessionPort
   readonly #flushes: FlushScheduler
   readonly #keepalive: Keepalive | undefined
 
-  constructor(port: SessionPort, send: (frame: Uint8Array) => void, keepalive?: Keepalive) {
+  constructor(port: LocalPort, send: (frame: Uint8Array) => void, keepalive?: Keepalive) {
+    this.branching = port.branching
     this.#port = port
     this.#keepalive = keepalive
     this.#flushes = new FlushScheduler(() => {
@@ -67,7 +79,9 @@ class ThreadSession {
   listen(): void {
     const onEvent = (event: SessionEvent): void => {
       this.#keepalive?.onEvent(event)
-      if (isForStandIn(event)) return
+      if (event.kind === 'closed') this.#stopWatches()
+      if (event.kind === 'recall') this.#watches.get(event.secret)?.recall()
+      if (event.kind === 'recall' || isForStandIn(event)) return
       this.#unsent.push(event)
       this.#flushes.plan(event)
     }
@@ -86,7 +100,25 @@ class ThreadSession {
     return undefined
   }
 
+  pin(pin: Pin, port: MessagePort): void {
+    const { branching } = this
+    const { secret, host } = pin
+    if (branching === undefined) return
+    const unpin = (): void => {
+      if (this.#watches.delete(secret)) branching.pin(secret, undefined)
+    }
+    branching.pin(secret, host)
+    this.#watches.set(secret, new BranchWatch(pin, port, { openPort: branching.openPort, unpin }))
+  }
+
+  #stopWatches(): void {
+    this.branching = undefined
+    for (const watch of this.#watches.values()) watch.stop()
+    this.#watches.clear()
+  }
+
   close(): void {
+    this.#stopWatches()
     this.#keepalive?.close()
     this.#port.close('the program has closed the session')
   }

@@ -3,7 +3,7 @@
 import { randomBytes, randomInt } from 'node:crypto'
 import type { Millis } from '@holdfast/primitives'
 import { isNodeName, messageOf, optionNames, plainOptions } from '@holdfast/primitives/internal'
-import type { SessionPort } from '@holdfast/session/internal'
+import { MEMBER_PROGRAM, type SessionPort } from '@holdfast/session/internal'
 import { type Transport, TransportError, type TransportOption } from '@holdfast/transport'
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import {
@@ -153,6 +153,8 @@ export interface Dialing extends Omit<DialOptions, 'token'> {
   readonly tokens: ReadonlyMap<string, string>
   readonly members?: readonly ListedMember[]
   readonly onReport?: (report: DialReport) => void
+  /** For the branch of an embedded program: the incarnation of its node. */
+  readonly ofMember?: string
 }
 
 /** What a successful dial has shown. */
@@ -305,21 +307,31 @@ async function dialOne(
       `${address}: the token must be 16 visible ASCII characters or more`,
     )
   }
-  const incarnation = randomBytes(8).toString('hex')
+  const incarnation = dialing.ofMember ?? randomBytes(8).toString('hex')
   const isLocal = !isCustom && isLocalAddress(address)
   const { name = `client-${incarnation}`, sentMs } = lifetimeOf(isLocal, outliveMs)
   let transport: Transport | undefined
   try {
     const channel = await dialQueueOf(address).run(async () => {
       transport = await create({
-        identity: { cluster, node: name, incarnation, role: 'client' },
+        identity: {
+          cluster,
+          node: dialing.ofMember === undefined ? name : MEMBER_PROGRAM,
+          incarnation,
+          role: 'client',
+        },
         tokens: token === pair?.token ? {} : { client: token },
         ...(pair && keyOptions(pair)),
       })
       return await transport.dial({ address }, { ...(signal && { signal }) })
     }, signal)
     const mayBreak = !(channel.isDirect === true && isLocal)
-    return { ...createChannelPort(channel, SHARED_FRAME_BYTES, sentMs), mayBreak, address }
+    return {
+      ...createChannelPort(channel, SHARED_FRAME_BYTES, sentMs),
+      mayBreak,
+      address,
+      incarnation: channel.remote.incarnation,
+    }
   } catch (error) {
     await transport?.close()
     if (signal?.aborted === true) throw signal.reason

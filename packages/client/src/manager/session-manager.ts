@@ -30,11 +30,13 @@ import { isNoNodeUp } from '../base/retry.ts'
 import { abortable, createAlarm } from '../base/waiting.ts'
 import type { DialBranch } from '../connection/direct.ts'
 import type { DialNext } from '../connection/driver.ts'
+import { dialMember, type HomeNode, type PortWithHome, pinAt } from '../connection/home-node.ts'
 import type { Keepalive } from '../connection/keepalive-contract.ts'
 import { KeptLocks } from '../lock/kept-locks.ts'
 import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
 import { RunningTasks } from '../session/running-tasks.ts'
 import { Session, type SessionHost } from '../session/session.ts'
+import type { SessionOptions } from '../session/session-driver.ts'
 import { TaskReporter } from '../session/task-reporter.ts'
 import { Drain } from './drain.ts'
 
@@ -122,7 +124,7 @@ export class SessionManager implements SessionHost {
     this.machine = new ProgramMachine({
       reconnect,
       addresses: () => (this.#options.portsMax ?? 1) + (this.#options.others?.tokens.size ?? 0),
-      hasBranches: () => this.#dialBranch !== undefined,
+      hasBranches: (primary) => (this.#dialBranch ?? this.#homeOf(primary)) !== undefined,
     })
     this.machine.scheduler.onTurn(CHUNK_SIZE)
   }
@@ -288,6 +290,8 @@ export class SessionManager implements SessionHost {
 
   step(input: (now: Instant) => void): void {
     const now = this.#clock.now()
+    // After a block, the review must not judge by a lease that the node's thread has renewed since.
+    for (const session of this.sessions) if (session.port.readNews) session.refreshLease(now)
     input(now)
     this.machine.review(now)
     this.run()
@@ -349,10 +353,30 @@ export class SessionManager implements SessionHost {
 
   async #open(target: BranchTarget | undefined): Promise<void> {
     const { signal } = this.#closing
-    const branch = target && this.#dialBranch?.(target.node, target.status, signal)
+    const home = target && this.#homeOf(target.of.primary)
+    const branch =
+      target &&
+      (home
+        ? dialMember(home, target.node, signal)
+        : this.#dialBranch?.(target.node, target.status, signal))
     await (branch ?? this.#dial(signal))
       .then((port) => this.#drive(port, target))
       .catch((error: unknown) => this.step((now) => this.machine.onNotDialed(error, target, now)))
+  }
+
+  /** `reconnect: false` and a limit on pending calls each imply a single connection. */
+  #homeOf(primary: Member): HomeNode | undefined {
+    const staysOnOne = !this.reconnect || this.#options.limits?.pendingCallsMax !== undefined
+    const port: PortWithHome | undefined = this.#drivers.get(primary)?.port
+    return staysOnOne ? undefined : port?.home
+  }
+
+  /** The branch of an embedded program fails over only to the program's own node. */
+  #pinned(port: SessionPort, { of }: BranchTarget): Pick<SessionOptions<Member>, 'dial' | 'pin'> {
+    const [home, primary] = [this.#homeOf(of.primary), this.#drivers.get(of.primary)]
+    if (home === undefined || primary === undefined) return {}
+    const keepalive = pinAt(home, port.incarnation ?? '')
+    return { dial: () => home.openPort(), pin: { primary, keepalive } }
   }
 
   #drive(port: SessionPort, target: BranchTarget | undefined): void {
@@ -362,7 +386,15 @@ export class SessionManager implements SessionHost {
     const dial = this.reconnect && !staysOnPort ? this.#dial : undefined
     const create = (options: RoutedOptions): Member => this.machine.onDialed(options, target)
     const session = new Session(
-      { port, dial, clock: this.#clock, name, limits: clientLimits(limits), create },
+      {
+        port,
+        dial,
+        clock: this.#clock,
+        name,
+        limits: clientLimits(limits),
+        create,
+        ...(target && this.#pinned(port, target)),
+      },
       this,
     )
     this.#drivers.set(session.machine, session)

@@ -287,6 +287,7 @@ const check = isUnion<SessionEvent>({
   saved: [{ call: isUint(), keptMs: isMillis }, { outlives: isFlag }],
   attached: [{ id: isName, saves: isFlag, hasOthers: isFlag }, {}],
   registered: [{}, {}],
+  recall: [{ secret: isName }, {}],
   replay: [{}, {}],
   resumed: [{}, {}],
   moving: [{}, { doubts: isListOf(isUint(), 1_024) }],

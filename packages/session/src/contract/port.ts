@@ -54,6 +54,8 @@ export interface SessionPort {
   readonly mayBreak?: boolean
   /** The address that was dialed, if any. */
   readonly address?: string
+  /** The process that has answered the dial. */
+  readonly incarnation?: string
   /** Sends one call. Never throws. Does nothing after the end. */
   send(call: SessionCall): void
   /**

@@ -379,7 +379,9 @@ export class RoutedSession {
 
   #onClockJumped(lostMs: Millis, now: Instant): void {
     const detail = 'this machine was suspended, or its clock was set forward'
-    if (this.ledger.heldCount > 0 && now + lostMs >= this.trustedUntil)
+    // The primary session has subtracted the jump from the lease of a pinned branch already.
+    const dueMs = this.options.pinnedUntil === undefined ? lostMs : 0
+    if (this.ledger.heldCount > 0 && now + dueMs >= this.trustedUntil)
       this.#stop({ reason: 'stalled', detail })
     this.failover.take({ kind: 'clock-jumped', lostMs }, now)
     this.#ping(now)

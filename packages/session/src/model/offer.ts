@@ -31,6 +31,9 @@ export function secretOfBranch(first: string, number: number): string {
   return `b${number}_${first}`
 }
 
+/** The name in the hello of an embedded program's branch. The hello's incarnation is that of the program's node. */
+export const MEMBER_PROGRAM = 'member-program'
+
 /** Begins the secret of an administrator's session, which a full node still accepts. A node of 0.4.0 sees no difference. */
 export const ADMIN_PREFIX = 'admin_'
 

@@ -51,6 +51,8 @@ export type RouteEvent =
     }
   /** All members know of this route, so the client may rely on the `offeredMs` of earlier pongs. */
   | { readonly kind: 'registered' }
+  /** For the thread of an embedded node: others wait until the pinned branch with this secret has failed over. */
+  | { readonly kind: 'recall'; readonly secret: string }
   | { readonly kind: 'replay' }
   | { readonly kind: 'resumed' }
   /** For the session machine: its calls wait until `moved`. The calls in `doubts` will get no answer. It is present from the `confirm` at the next node. */

@@ -4,7 +4,7 @@
  *
  * The routing is only a hint, because any node forwards requests for another master. Each session has its own
  * lease and fails over independently. But all lose their locks together (C7 in `moves.md`). So a branch gets
- * requests only while it could fail over (C6).
+ * requests only while it could fail over (C6). That of an embedded program always can, because its own node pins it.
  */
 import { directoryNode, keyOf } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
@@ -64,6 +64,7 @@ export class Branches {
     this.#contended = this.#demand.isContended ? resource : undefined
     const session = this.#directory.length === 0 ? primary : this.#seek(resource, now)
     if (session === undefined || session === primary) return primary
+    if (primary.options.isEmbedded) return session
     const lease = { leftMs: primary.trustedUntil - now, now }
     const { hasSpare, conn } = session.failover.next
     const hasWayOut = hasSpare && !this.#search.avoids(conn?.opened?.node, now)
@@ -108,6 +109,17 @@ export class Branches {
       return
     }
     this.#sessions = this.#sessions.filter(({ ended }) => ended === undefined)
+  }
+
+  /** Asks a session that has just opened whether it can be a branch. */
+  examine(target: BranchTarget, branch: Member, now: Instant): void {
+    branch.askStatus(now, (report, at) => {
+      if (!this.primary.options.isEmbedded) return this.onCandidate(target, at, branch, report)
+      // H1: the pin went ahead of this query, so its answer shows that the program's node has it.
+      this.primary.askStatus(at, (own, then) =>
+        this.onCandidate(target, then, branch, own && report),
+      )
+    })
   }
 
   /** `report` is the answer to a status query in that session. Both are absent when the dial has failed. */

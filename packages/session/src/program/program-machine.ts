@@ -20,7 +20,7 @@ export type ProgramOutput =
 interface ProgramOptions {
   /** With false the program ends with its first primary session. */
   readonly reconnect: boolean
-  readonly hasBranches: () => boolean
+  readonly hasBranches: (primary: Member) => boolean
   /** How many addresses the driver tries in turn. */
   readonly addresses: () => number
 }
@@ -72,18 +72,22 @@ export class ProgramMachine implements Owner {
     const isRelied = (): boolean => this.branches?.primary === session && this.branches.isInUse
     const { scheduler, search } = this
     const shared = { ...given, numbers: this.#numbers, scheduler, search, isRelied }
-    const session: Member = new Member({ ...shared, ...this.#branchOptions(target) }, this)
+    const session: Member = new Member({ ...shared, ...this.#branchOptions(given, target) }, this)
     this.#sessions = [...this.#sessions, session]
     if (this.ended !== undefined) session.stop({ reason: 'asked' })
     else this.#candidates.set(session, target)
     return session
   }
 
-  #branchOptions(target: BranchTarget | undefined): Partial<RoutedOptions> {
+  #branchOptions({ limits }: RoutedOptions, target?: BranchTarget): Partial<RoutedOptions> {
     if (target === undefined) return {}
+    const { primary } = target.of
     this.#branchCount += 1
-    const secret = secretOfBranch(target.of.primary.options.offer?.secret ?? '', this.#branchCount)
-    return { offer: { secret, lasts: true }, keepsSpare: true }
+    const secret = secretOfBranch(primary.options.offer?.secret ?? '', this.#branchCount)
+    const offer = { secret, lasts: true }
+    if (!primary.options.isEmbedded) return { offer, keepsSpare: true }
+    const pinnedUntil = (): Instant => primary.failover.conn.lease.until // H1
+    return { offer, pinnedUntil, limits: { ...limits, sessionTimeoutMs: 0 } }
   }
 
   onNotDialed(error: unknown, target: BranchTarget | undefined, now: Instant): void {
@@ -94,7 +98,7 @@ export class ProgramMachine implements Owner {
   /** Answers `chosen`. */
   onPrepared(session: Member): void {
     this.primary.onPrepared(session, this.#options.reconnect)
-    if (this.primary.session !== session || !this.#options.hasBranches()) return
+    if (this.primary.session !== session || !this.#options.hasBranches(session)) return
     this.#branchCount = 0
     this.branches = new Branches(session, this.search, (target) =>
       this.outputs.push({ kind: 'dial', target }),
@@ -158,8 +162,7 @@ export class ProgramMachine implements Owner {
       this.#candidates.delete(session)
       this.search.learn(session, now)
       if (target === undefined) this.primary.onCandidate(session, now)
-      else
-        session.askStatus(now, (report, at) => target.of.onCandidate(target, at, session, report))
+      else target.of.examine(target, session, now)
     }
   }
 

@@ -88,6 +88,7 @@ export class FailoverManager implements CallSink {
       onSettled: (open, was) => this.scheduler.onSettled(this.sender, open, was),
     })
     this.conn = new NodeConnection(first, limits.guardMs, owner.put)
+    this.conn.lease.pinnedUntil = options.pinnedUntil
     this.#saves = new Saves(owner)
     this.#timeout = new SessionTimeout(options, this.ledger, owner)
     this.next = new NextNode({
@@ -178,8 +179,13 @@ export class FailoverManager implements CallSink {
     this.conn.ping(now, call, isJoint, tasks)
     this.next.onPing(now)
     const isBusy = this.next.isWorthStandby(this.ledger.isEmpty, now)
-    const isNeeded = isBusy || this.#options.isRelied?.() === true
+    const isNeeded = !this.#isPinned && (isBusy || this.#options.isRelied?.() === true)
     this.#wantsStandby ||= isNeeded && this.conn.attached?.hasOthers === true
+  }
+
+  /** A pinned branch keeps its locks without a lease, and fails over to a node that needs no dial. */
+  get #isPinned(): boolean {
+    return this.#options.pinnedUntil !== undefined
   }
 
   get isServing(): boolean {
@@ -306,7 +312,8 @@ export class FailoverManager implements CallSink {
   #onClosed(event: Event<'closed'>, now: Instant): void {
     const { conn } = this
     const { lease } = conn
-    if (conn.attached === undefined || !FAILOVER_REASONS.includes(event.reason)) {
+    const isKept = this.#isPinned && event.reason === 'session-expired' // H2
+    if (conn.attached === undefined || !(isKept || FAILOVER_REASONS.includes(event.reason))) {
       // The program must stop using its locks before the node receives `close`.
       this.#owner.onNews?.({ kind: 'ended', end: toEnd(event) })
       conn.attached = undefined
@@ -418,6 +425,7 @@ export class FailoverManager implements CallSink {
     this.#isTaken = false
     this.#owner.onNews?.({ kind: 'moved', ...lastGrant }) // C2
     this.next.take(now)
+    next.lease.pinnedUntil = last.lease.pinnedUntil
     this.conn = next
     this.#phase = 'moving'
     this.#replay = undefined

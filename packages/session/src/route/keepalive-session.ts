@@ -32,6 +32,8 @@ export interface KeepaliveOptions {
   /** The side connection. It drops the calls before its `opened`. */
   readonly first: Connection
   readonly routes: RouteNumbers
+  /** As in `FailoverOptions`. */
+  readonly pinnedUntil?: (() => Instant) | undefined
   /** Takes the session from the program, and fills the ledger. False if the program has changed since `state`. */
   takeOver(ledger: Ledger): boolean
 }
@@ -69,11 +71,11 @@ export class KeepaliveSession implements Machine<KeepaliveInput, KeepaliveOutput
   #isOver = false
 
   constructor(options: KeepaliveOptions, now: Instant) {
-    const { state, secret, limits, first, lostMs } = options
+    const { state, secret, limits, first, lostMs, pinnedUntil } = options
     this.#options = options
     this.#pingedAt = now
     this.#failover = new FailoverManager(
-      { limits, first, offer: { secret, lasts: true }, isRelied: () => true },
+      { limits, first, offer: { secret, lasts: true }, isRelied: () => true, pinnedUntil },
       {
         put: this.#put,
         emit: () => undefined,

@@ -88,6 +88,8 @@ export class SessionLease {
   end: SessionEnd | undefined
   /** How many pings were sent since the last renewal. */
   pingsWithoutRenewal = 0
+  /** As in `FailoverOptions`. The base lease still shows the node's health. */
+  pinnedUntil: (() => Instant) | undefined
   readonly #guardMs: Millis
   /** The last route's extension, for as long as this route's offers count up to it (T5). */
   #inherited: Extension = NONE
@@ -135,12 +137,12 @@ export class SessionLease {
   }
 
   get until(): Instant {
-    return Math.max(this.baseUntil, this.extension.until)
+    return this.pinnedUntil?.() ?? Math.max(this.baseUntil, this.extension.until)
   }
 
   /** When the session times out, even without locks, unless the node answers before. */
   get sessionTimeoutAt(): Instant {
-    return this.#knownAt + this.#leaseMs
+    return Math.max(this.#knownAt + this.#leaseMs, this.pinnedUntil?.() ?? NEVER)
   }
 
   /** When the next ping is due at the latest. */

@@ -51,6 +51,11 @@ export interface FailoverOptions {
   readonly isRelied?: (() => boolean) | undefined
   /** True for a session that wants a spare connection before its first lock. */
   readonly keepsSpare?: boolean
+  /**
+   * For a branch that its program's own node has pinned: the expiry of the primary session's lease, on which the branch
+   * relies in place of its own (H1 in `moves.md`).
+   */
+  readonly pinnedUntil?: (() => Instant) | undefined
   /** The sessions of a program share these two. */
   readonly scheduler?: Scheduler
   readonly search?: NodeSearch

@@ -107,7 +107,7 @@ export function reportLines(
     `rights      ${counts.accessChanges} changes, ${counts.forbiddenCalls} calls forbidden`,
     `semaphores  ${counts.semaphoreEntries} entries, in ${counts.semaphoreWorlds} worlds`,
     `tickets     ${counts.redemptions} redeemed, ${counts.repeatedTickets} tried again`,
-    `replicas    ${counts.lazyStarts} lazy starts, ${counts.threadEnds} ends of a node's thread, ${counts.replicaExits} exits`,
+    `replicas    ${counts.lazyStarts} lazy starts, ${counts.threadEnds} ends of a node's thread, ${counts.replicaExits} exits, ${counts.pins} pins, ${counts.recalls} recalls`,
   ]
   return [
     `${seeds} seeds in ${(realMs / 1_000).toFixed(1)} s: ${perSecond.toFixed(1)} seeds per second, ${(cpuMs / seeds).toFixed(0)} ms of processor each`,

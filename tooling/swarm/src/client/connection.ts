@@ -2,6 +2,7 @@ import { type ReportEnd, watchProcess } from '@holdfast/node/internal/death'
 import type { Instant } from '@holdfast/primitives'
 import type { Random } from '@holdfast/primitives/internal'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
+import { MEMBER_PROGRAM } from '@holdfast/session/internal'
 import { drawLatency } from '@holdfast/simulator'
 import type { Latency } from '@holdfast/simulator/internal'
 import type { WorldNode } from '../base/world-node.ts'
@@ -15,6 +16,8 @@ export interface ConnectionEvents {
   onStopped?(): void
   /** The other end is gone, and the network reported it. */
   onCut(): void
+  /** Present for the client library. */
+  readonly hello?: { readonly node: string; readonly incarnation: string }
   /** For a client on the node's machine: its name in the hello, and whether its process has ended. */
   readonly process?: { readonly name: string; isDead(): boolean } | undefined
 }
@@ -131,7 +134,8 @@ export function createConnection(setup: ConnectionSetup, events: ConnectionEvent
     },
   }
   // The process that the client dialled is gone already.
-  give({ kind: 'session-opened', session, label }, () => connection.lose(0))
+  const ofMember = events.hello?.node === MEMBER_PROGRAM && { ofMember: events.hello.incarnation }
+  give({ kind: 'session-opened', session, label, ...ofMember }, () => connection.lose(0))
   return connection
 }
 

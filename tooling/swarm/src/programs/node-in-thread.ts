@@ -7,7 +7,6 @@ import {
 } from '@holdfast/node/internal/embed'
 import type { NodeInput } from '@holdfast/node/internal/machine'
 import type { Random } from '@holdfast/primitives/internal'
-import type { SessionPort } from '@holdfast/session/internal'
 import { exitProcess } from '../faults/store-faults.ts'
 import type { World } from '../world/world.ts'
 import { atExit, type ReplicaThread } from './replica-process.ts'
@@ -20,7 +19,7 @@ const START_POLL_MS = 20
 export function createNodeInThread(
   world: World,
   thread: ReplicaThread,
-  random: Random,
+  { random, addressOf }: { readonly random: Random; addressOf(node: string): string },
   onDown: () => void,
 ): DaemonNode {
   const { node } = thread.os
@@ -40,9 +39,17 @@ export function createNodeInThread(
   const used: Partial<DaemonNode> = {
     name: node.name,
     stopped: new Promise(() => undefined),
-    async openPort(): Promise<SessionPort> {
+    async openPort(): ReturnType<DaemonNode['openPort']> {
       while (node.state === 'down') await delay(START_POLL_MS)
-      return createLocalPort(dispatcher(), () => undefined)
+      const ofMember = node.incarnation as string
+      return createLocalPort(
+        dispatcher(),
+        () => undefined,
+        async (member) => {
+          const members = [{ node: member, address: addressOf(member) }]
+          return { cluster: 'holdfast', ofMember, members, token: thread.program.padEnd(16, '.') }
+        },
+      )
     },
     leave: async () => undefined,
     close: async () => undefined,
@@ -57,11 +64,15 @@ function createDispatcher(world: World, thread: ReplicaThread): SessionDispatche
   const { incarnation } = node
   const numbers = new Map<number, number>()
   const open = (own: number): number =>
-    world.embed(node, (event) => thread.after(0, () => dispatcher.deliver(own, [event]))).session
+    world.embed(node, (event) => {
+      if (event.kind === 'recall') world.counts.recalls += 1
+      thread.after(0, () => dispatcher.deliver(own, [event]))
+    }).session
   const dispatcher = createSessionDispatcher((given) => {
     const input = given as Extract<NodeInput, { readonly session: number }>
     const session = numbers.get(input.session) ?? open(input.session)
     numbers.set(input.session, session)
+    if (input.kind === 'branch-pinned' && input.host !== undefined) world.counts.pins += 1
     const call = input.kind === 'session-call' && { call: withoutProcess(input.call, thread) }
     world.simulation.after(0, () => {
       if (node.incarnation === incarnation) node.give({ ...input, ...call, session })

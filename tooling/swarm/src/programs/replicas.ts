@@ -31,30 +31,57 @@ const STORE = {
   close: unused,
 }
 
+interface Surroundings {
+  readonly clock: Clock
+  addressOf(node: string): string
+}
+
 /** In the scripts with replicas, makes the program with this index one, if the world has a node for it. */
 export function withOwnNode(
   setup: ProgramSetup,
   at: number,
   world: World,
-  clock: Clock,
+  { clock, addressOf }: Surroundings,
 ): ProgramSetup {
   const node = world.nodes[at]
   if (!node || !withReplicas.some(({ name }) => name === world.options.schedule)) return setup
-  const replica = new Replica(setup.name, world, clock, node)
-  const fate = setup.random.pick(['stays', 'finishes', 'closes', 'stands-still'] as const)
+  const replica = new Replica(setup.name, world, { clock, addressOf }, node)
+  const { isBusy } = replica
+  const blocks = isBusy && setup.random.chance(1, 2)
+  const fate = blocks
+    ? 'stands-still'
+    : setup.random.pick(['stays', 'finishes', 'closes', 'stands-still'] as const)
   const { start, connect, job } = replica
   return {
     ...setup,
     fate,
-    isBusy: false,
-    jobs: [job],
+    isBusy,
+    jobs: isBusy ? [job, blocker, blocker] : [job],
     start,
     connect,
     alwaysJobs: [job, setup.random.pick(setup.jobs)],
   }
 }
 
+/** Blocks under locks that the replicas share, which are in its branches, until a node may have gone. */
+const blocker: Job = async (context) => {
+  const { cluster, process, checker, random } = context
+  const key = `replicas/${random.pick(['a', 'b', 'c', 'd', 'e', 'f'])}`
+  const entry = await take(context, cluster.lockspace('replicas'), key, { mode: 'EX' })
+  await holding(context, entry, async () => {
+    await delay(random.below(300))
+    if (process.isStalled || random.chance(2, 3)) return
+    const forMs = random.below(Math.ceil(2 * checker.promiseMs))
+    checker.faults.add({ kind: 'outage', program: process.program, isBlock: true }, forMs)
+    process.stall(forMs, random.chance(1, 2))
+    await delay(1)
+  })
+}
+
 class Replica {
+  /** True if its program opens branches. */
+  readonly isBusy: boolean
+  readonly #addressOf: Surroundings['addressOf']
   readonly #name: string
   readonly #world: World
   readonly #clock: Clock
@@ -67,7 +94,9 @@ class Replica {
   /** Set while the node is down because of this replica. */
   #endFault: (() => void) | undefined
 
-  constructor(name: string, world: World, clock: Clock, node: WorldNode) {
+  constructor(name: string, world: World, { clock, addressOf }: Surroundings, node: WorldNode) {
+    this.isBusy = world.options.schedule?.startsWith('busy-replicas') === true
+    this.#addressOf = addressOf
     this.#name = name
     this.#world = world
     this.#clock = clock
@@ -98,7 +127,7 @@ class Replica {
 
   readonly connect = async (options: ConnectOptions): Promise<Cluster> => {
     const { clocks } = clocksOf(this.#world, this.#node)
-    const mayBlockMs = this.#random.pick([0, 7_000, 7_000])
+    const mayBlockMs = this.#random.pick([this.isBusy ? Infinity : 0, 7_000, 7_000])
     const connect = { ...options, mayBlockMs, clock: createGuardedClock(clocks, clocks.wall) }
     const lazy = this.#random.chance(1, 2)
     const given = { store: lazy ? () => STORE : STORE, lazy, connect, onEvent: () => undefined }
@@ -159,7 +188,9 @@ class Replica {
     this.#startNode()
     this.#worker = worker
     worker.thread.after(random.below(Math.ceil(16 * promiseMs)), () => this.#end(main, worker))
-    return createNodeInThread(world, worker.thread, random, () => this.#onDown())
+    return createNodeInThread(world, worker.thread, { random, addressOf: this.#addressOf }, () =>
+      this.#onDown(),
+    )
   }
 
   #end(main: ReplicaThread, worker: NodeWorker): void {

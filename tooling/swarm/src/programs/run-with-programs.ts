@@ -175,7 +175,7 @@ function createPrograms(
       ...asLeader,
     }
     const setup = withOwnTimeout(usual, world)
-    // An embedded node opens no branches.
+    // A node without a thread opens no branches.
     if (habit === 'none' || at === 1 || habits.chance(1, 3)) return setup
     if (habit === 'threads') return withThread(setup, world, habits)
     // An embedded program loses its locks with its node, and is no user.
@@ -188,7 +188,10 @@ function createPrograms(
       connect: (options) => connectEmbedded(world, node, options),
     }
   })
-  return setups.map((setup, at) => new Program(withOwnNode(setup, at, world, clock)))
+  return setups.map(
+    (setup, at) =>
+      new Program(withOwnNode(setup, at, world, { clock, addressOf: sockets.addressOf })),
+  )
 }
 
 /** Every other program uses semaphores, unless the world is about a single job. */

@@ -4,7 +4,12 @@ import type { Random } from '@holdfast/primitives/internal'
 import { CLIENT_LIMITS, type SessionCall, type SessionEvent } from '@holdfast/session'
 import { firstSecretIn, offerIn } from '@holdfast/session/internal'
 import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
-import { type Channel, type ChannelEvents, TransportError } from '@holdfast/transport'
+import {
+  type Channel,
+  type ChannelEvents,
+  type PeerIdentity,
+  TransportError,
+} from '@holdfast/transport'
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import type { WorldNode } from '../base/world-node.ts'
 import { Violation } from '../checkers/checker.ts'
@@ -56,7 +61,11 @@ export class Sockets {
   }
 
   /** The host of a dead node refuses the dial, or is silent. */
-  async dial(address: string, client: string, signal: AbortSignal | undefined): Promise<Channel> {
+  async dial(
+    address: string,
+    client: PeerIdentity,
+    signal: AbortSignal | undefined,
+  ): Promise<Channel> {
     const node = this.#world.nodes.find(({ name }) => this.addressOf(name) === address)
     const wait = (ms: Millis): Promise<void> => delay(ms, undefined, signal && { signal })
     const { options, simulation, clientsCutUntil } = this.#world
@@ -79,8 +88,8 @@ export class Sockets {
 interface SocketSetup {
   readonly world: World
   readonly node: WorldNode
-  /** The name in the client's hello. */
-  readonly client: string
+  /** The client's hello. */
+  readonly client: PeerIdentity
   readonly random: Random
 }
 
@@ -120,8 +129,9 @@ export class Socket implements Channel {
       onEvent: (event) => this.#deliver(event),
       onExpired: () => undefined,
       onCut: () => this.#end(),
+      hello: client,
       process: this.isDirect
-        ? { name: client, isDead: () => this.process.main.isKilled }
+        ? { name: client.node, isDead: () => this.process.main.isKilled }
         : undefined,
     })
     const { incarnation } = this.#connection

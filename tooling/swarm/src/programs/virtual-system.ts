@@ -14,7 +14,7 @@ export { createHash } from 'node:crypto'
 export interface System {
   readonly random: Random
   now(): Instant
-  dial(address: string, name: string, signal: AbortSignal | undefined): Promise<Channel>
+  dial(address: string, client: PeerIdentity, signal: AbortSignal | undefined): Promise<Channel>
 }
 
 let system: System
@@ -116,7 +116,7 @@ interface Dialer {
 
 export function webSocketTransport({ identity }: { readonly identity: PeerIdentity }): Dialer {
   return {
-    dial: ({ address }, { signal }) => system.dial(address, identity.node, signal),
+    dial: ({ address }, { signal }) => system.dial(address, identity, signal),
     close: async () => undefined,
   }
 }

@@ -61,7 +61,13 @@ const WITH_OUTAGES = [
 ]
 
 /** And these. */
-const WITH_REPLICAS = ['upgraded-alone', 'thread-ends', 'threads-in-faults']
+const WITH_REPLICAS = [
+  'upgraded-alone',
+  'thread-ends',
+  'threads-in-faults',
+  'busy-replicas',
+  'busy-replicas-in-faults',
+]
 
 /** These share the turns of random faults. */
 const WITH_TASKS = [undefined, undefined, undefined, 'tasks-in-faults', 'tasks-in-restarts']

@@ -33,6 +33,8 @@ const numbers = [
   'blockedMoves',
   'branches',
   'branchWorlds',
+  'pins',
+  'recalls',
   'accessChanges',
   'forbiddenCalls',
   'semaphoreEntries',

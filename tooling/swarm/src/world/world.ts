@@ -196,7 +196,7 @@ export class World {
     const latency = { kind: 'uniform', minMs: maxMs / 4, maxMs } as const
     this.#sessions += 1
     this.counts.sessions += 1
-    this.registers.acceptClient(node)
+    this.registers.acceptClient(node, events.hello?.node)
     const session = this.#sessions
     const time = {
       now: () => simulation.now,

@@ -86,6 +86,15 @@ export type NodeInput =
       readonly mayAdminister?: boolean
       /** True for an in-process client, which cannot outlive a restart of the node. */
       readonly isEmbedded?: boolean
+      /** For the branch of another member's embedded program: that member's incarnation. */
+      readonly ofMember?: Incarnation
+    }
+  /** This embedded session has a branch at the member `host`. Without a `host`, its program relies on that no more. */
+  | {
+      readonly kind: 'branch-pinned'
+      readonly session: SessionNumber
+      readonly secret: string
+      readonly host: Incarnation | undefined
     }
   | { readonly kind: 'session-call'; readonly session: SessionNumber; readonly call: SessionCall }
   /** Limits the total number of locks across this user's sessions. */

@@ -76,7 +76,7 @@ export interface AdminHandlerContext {
    * Empty if clients should open no direct sessions (branches); `undefined` if a member does not support
    * them.
    */
-  directory(): NonNullable<Report['directory']>
+  directory(session: SessionNumber): NonNullable<Report['directory']>
   view(): View | undefined
   isActing(): boolean
   send(to: NodeId, message: AdminMessage, now: Instant): void
@@ -144,7 +144,7 @@ export class AdminHandler {
 
   #status(session: SessionNumber, { call, scope }: SessionQuery, now: Instant): void {
     // A client of 0.4.0 makes no reservation without `reserves`.
-    const offers = { directory: this.#context.directory(), reserves: true }
+    const offers = { directory: this.#context.directory(session), reserves: true }
     const notify = (status: NodeStatus): void =>
       this.#notify(session, { kind: 'report', call, status, ...offers })
     const ask: Parameters<typeof addCounts>[1] = (node, onCounts) =>

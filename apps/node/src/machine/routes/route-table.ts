@@ -13,6 +13,8 @@ export interface Route {
   readonly number: number
   /** As in `OpenSession`. */
   readonly branchOf?: string | undefined
+  /** As in the input `session-opened`. */
+  readonly ofMember?: string | undefined
   /**
    * The progress of the route:
    *
@@ -94,7 +96,10 @@ export class RouteTable {
     return iterateBounded(this.#bySession.values(), this.#bySession.size)
   }
 
-  add(name: Pick<Route, 'session' | 'id' | 'number' | 'phase' | 'branchOf'>, now: Instant): Route {
+  add(
+    name: Pick<Route, 'session' | 'id' | 'number' | 'phase' | 'branchOf' | 'ofMember'>,
+    now: Instant,
+  ): Route {
     const route = {
       ...name,
       activeAt: now,

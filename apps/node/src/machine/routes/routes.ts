@@ -26,13 +26,14 @@ import type { NodeFact } from '../model/outputs.ts'
 import { SessionWaitWatch } from './awaited-sessions.ts'
 import { BroadcastRounds } from './broadcast-rounds.ts'
 import { MOVE_MS_MAX, MoveTimeout } from './move-timeout.ts'
+import { Pins, type PinsContext } from './pins.ts'
 import { ReclaimBarrier, type ReclaimBarrierContext } from './reclaim-barrier.ts'
 import { Registrations } from './registrations.ts'
 import type { RouteAsk, RouteMessage } from './route-messages.ts'
 import { type Route, RouteTable } from './route-table.ts'
 import { longestWaitMs, SessionRegistry } from './session-registry.ts'
 
-export interface RoutesContext extends ReclaimBarrierContext {
+export interface RoutesContext extends ReclaimBarrierContext, PinsContext {
   readonly self: string
   send(to: NodeId, message: RouteMessage, now: Instant): void
   observe(fact: NodeFact): void
@@ -40,7 +41,8 @@ export interface RoutesContext extends ReclaimBarrierContext {
   replace(session: SessionNumber): void
   /** Has the engine free the locks of the session. */
   free(session: SessionNumber): void
-  revoke(session: SessionNumber, detail: string, now: Instant): void
+  /** Ends the session here. Its client relies on it no more, whatever is left of its lease. */
+  endNow(session: SessionNumber, now: Instant): void
 }
 
 interface PendingRequest {
@@ -62,6 +64,7 @@ const BATCH_SIZE = 200
 export class Routes {
   readonly table: RouteTable = new RouteTable()
   readonly barrier: ReclaimBarrier
+  readonly pins: Pins
   readonly limit: MoveTimeout = new MoveTimeout()
   readonly rounds: BroadcastRounds = new BroadcastRounds({
     send: (to, message) => this.#outgoing.push([to, message]),
@@ -90,7 +93,9 @@ export class Routes {
 
   constructor(node: RoutesContext) {
     this.#node = node
-    this.barrier = new ReclaimBarrier(node, this.registry)
+    this.pins = new Pins(node)
+    const awaitsClients = (): boolean => node.awaitsClients() || this.pins.hasLost // H2
+    this.barrier = new ReclaimBarrier({ membership: node.membership, awaitsClients }, this.registry)
   }
 
   // --- steps of a route ------------------------------------------------------------------------------
@@ -122,11 +127,34 @@ export class Routes {
    * immediately; otherwise starts the poll.
    */
   onLeaseEnded(session: SessionNumber): boolean {
+    for (const id of this.pins.of(session)) this.unpin(id)
     const route = this.table.get(session)
     if (route === undefined) return true
     if (route.isGivenUp && route.phase === 'serving' && !route.hasStartedPoll) return true // P2
     this.#startPoll(route)
     return false
+  }
+
+  unpin(id: string): void {
+    this.pins.delete(id)
+    this.#answerDue(id)
+    this.#hasUnwatchedChange = true
+  }
+
+  /** The client has confirmed this route, so no pin holds the poll of a lower one. */
+  onConfirmed({ id, number }: Route): void {
+    this.pins.onConfirmed(id, number)
+    this.#answerDue(id)
+  }
+
+  /** Call this in an active view. The lease of a former member's program has expired by then (H4). */
+  *#endBranchesOfFormerMembers(now: Instant): Iterator<void> {
+    for (const { session, ofMember } of this.table.scan()) {
+      const members = this.#node.membership.view?.members ?? []
+      const isFormer = ofMember && members.every(({ incarnation }) => incarnation !== ofMember)
+      if (isFormer && this.#node.membership.mayTakeOver(now)) this.#node.endNow(session, now)
+      yield
+    }
   }
 
   #startPoll(route: Route): void {
@@ -193,6 +221,8 @@ export class Routes {
     this.#bans.set(id, { detail, until: now + BAN_MS })
     for (const { session } of [...this.table.ofId(id), ...this.table.branchesOf(id)])
       this.#node.revoke(session, detail, now)
+    const primary = this.pins.primaryOf(id)
+    if (primary !== undefined) this.#node.revoke(primary, detail, now)
   }
 
   // --- messages --------------------------------------------------------------------------------------
@@ -213,6 +243,7 @@ export class Routes {
     this.#outgoing = new Fifo()
     this.#pendingRequests.clear()
     this.barrier.install(view)
+    this.pins.install(view, now)
     this.registry.install(view, self)
     if (longestWaitMs(view) === 0) this.registrations.clear()
     for (const part of this.registry.list(this.registrations.entries(), now)) this.#broadcast(part) // T6
@@ -253,12 +284,13 @@ export class Routes {
     const view = this.#view
     if (view === undefined) return 0
     const steps = this.#passes.length > 0 ? this.#runPasses() : 0
+    this.pins.work(now)
     const hadGraceElapsed = this.barrier.hasGraceElapsed
     if (this.barrier.watch(this.table, this.#passes, now))
       this.#broadcast({ kind: 'reclaims-done' })
     if (this.barrier.hasGraceElapsed && !hadGraceElapsed) {
       this.limit.setGraceElapsed(true, now)
-      this.#passes.push(this.#answerAllDue())
+      this.#passes.push(this.#answerAllDue(), this.#endBranchesOfFormerMembers(now))
       this.#passes.push(this.rounds.resumePolls())
     }
     const wait = this.#waitWatch.check(this.registry.pending, now)
@@ -293,6 +325,7 @@ export class Routes {
   #onAsk(request: PendingRequest, now: Instant): void {
     const { what, id } = request.message
     this.registry.onAsk(request.from, request.message)
+    if (what === 'roll-call') this.pins.onPoll(id, request.message.route, now)
     for (const route of what === 'move' ? this.#earlier(request) : []) {
       if (route.phase === 'replaced') continue
       if (route.phase === 'serving') this.limit.begin(route, now)
@@ -334,6 +367,7 @@ export class Routes {
     // Only higher routes delay a response, so polls cannot form a wait cycle.
     return (
       this.barrier.hasGraceElapsed &&
+      !this.pins.holds(id, route) && // H2
       this.table.ofId(id).every(({ number, phase }) => number <= route || phase === 'serving')
     )
   }

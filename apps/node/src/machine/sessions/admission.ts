@@ -41,13 +41,21 @@ export class Admission {
 
   /** A full node stays silent until the first call shows what the connection is for. */
   open(opening: Opening, now: Instant): void {
-    const { session, label, from, login, isEmbedded = false, mayAdminister = true } = opening
+    const {
+      session,
+      label,
+      from,
+      login,
+      ofMember,
+      isEmbedded = false,
+      mayAdminister = true,
+    } = opening
     const { self, limits, engine } = this.#context
     const full = `node ${self} serves ${limits.sessionsMax} sessions already`
     const refusal = this.#count >= limits.sessionsMax ? full : engine.memoryFault
     // The client chooses the label, and other nodes accept only 64 characters of it.
     const program = { name: label.slice(0, 64), ...(from === undefined ? {} : { from }), ...login }
-    this.#sessions.open({ session, program, isEmbedded, refusal, mayAdminister }, now)
+    this.#sessions.open({ session, program, isEmbedded, refusal, mayAdminister, ofMember }, now)
     engine.handle({ kind: 'session-opened', session, label }, now)
     if (refusal === undefined) this.#welcome(session, now)
     else if (isEmbedded) this.#lifetimes.endByNode(session, 'refused', now, refusal)

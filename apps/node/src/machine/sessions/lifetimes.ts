@@ -152,6 +152,13 @@ export class Lifetimes {
     if (isDead) this.#endedSessions.confirm(session)
   }
 
+  /** Ends the branch of a former member's program, which relies on no lease of this node (H4). */
+  endNow(session: SessionNumber, now: Instant): void {
+    if (this.#sessions.has(session))
+      this.#context.outbox.notify(session, { kind: 'closed', reason: 'session-expired' })
+    this.gone(session, true, now)
+  }
+
   /**
    * A higher route of the session has been confirmed. The engine forgets this route's locks, and frees none
    * before the poll.
@@ -212,7 +219,8 @@ export class Lifetimes {
   #endIfHolding(session: SessionNumber, now: Instant): void {
     const { engine, routes } = this.#context
     const isMoving = (routes.table.get(session)?.phase ?? 'serving') !== 'serving'
-    if (!(isMoving || engine.holds(session)) || !this.#sessions.has(session)) return
+    const holds = engine.holds(session) || routes.pins.of(session).length > 0
+    if (!(isMoving || holds) || !this.#sessions.has(session)) return
     this.endByNode(session, 'session-expired', now)
   }
 

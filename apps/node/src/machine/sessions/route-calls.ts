@@ -10,13 +10,14 @@ import type { EngineOutput, LockEngine } from '@holdfast/lock-engine'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { firstSecretIn, offerIn, REVOKED_MAX } from '@holdfast/session/internal'
-import type { SessionNumber } from '../model/inputs.ts'
+import type { NodeInput, SessionNumber } from '../model/inputs.ts'
 import type { Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
 import type { ReplayGate, RouteInput } from './replay-gate.ts'
 import type { OpenSession } from './sessions.ts'
 
 type Call<Kind> = Extract<SessionCall, { readonly kind: Kind }>
+export type PinInput = Extract<NodeInput, { readonly kind: 'branch-pinned' }>
 export type RouteCall = Call<'ticket' | 'spare' | 'attach' | 'confirm' | 'reclaim' | 'reclaims-end'>
 
 export interface RouteCallsContext {
@@ -69,8 +70,11 @@ export class RouteCalls {
     open.id = idOf(offer.secret)
     if (!offer.lasts) return
     open.branchOf = this.#firstIdIn(offer.secret)
-    const { id, branchOf } = open
-    const route = routes.table.add({ session, id, branchOf, number: 1, phase: 'serving' }, now)
+    const { id, branchOf, ofMember } = open
+    const route = routes.table.add(
+      { session, id, branchOf, ofMember, number: 1, phase: 'serving' },
+      now,
+    )
     engine.handle(
       { kind: 'session-route', session, route: { id: route.id, number: 1 }, replays: false },
       now,
@@ -80,6 +84,14 @@ export class RouteCalls {
       id: route.id,
       ...this.#sessionManager.facts(open),
     })
+  }
+
+  /** Pins a branch of this embedded session at that member, or without a `host` unpins it. */
+  pin({ session, id: primaryId }: OpenSession, { secret, host }: PinInput, now: Instant): void {
+    const { routes, idOf } = this.#sessionManager
+    if (idOf === undefined || primaryId === undefined) return
+    if (host === undefined) routes.unpin(idOf(secret))
+    else routes.pins.add(idOf(secret), { primary: session, primaryId, secret, host }, now)
   }
 
   #firstIdIn(secret: string): string | undefined {
@@ -103,7 +115,8 @@ export class RouteCalls {
       this.#sessionManager.end(session, 'revoked', ban, now)
       return undefined
     }
-    if (!takesSessions(now) || !routes.barrier.takesAttaches) {
+    // A pinned branch has no other node.
+    if (!(takesSessions(now) || routes.pins.has(id)) || !routes.barrier.takesAttaches) {
       this.#sessionManager.onAttachRefused(id, now)
       return `node ${self} takes no sessions now`
     }
@@ -128,6 +141,7 @@ export class RouteCalls {
     route.entriesLeft = entries ?? 0
     route.phase = 'replaying'
     route.activeAt = Number.POSITIVE_INFINITY
+    routes.onConfirmed(route)
     engine.handle({ kind: 'session-route', session, route: { id, number }, replays }, now)
     // The round may wait for a dead member's eviction. The ledger travels meanwhile, and takes no effect.
     if (replays) gate.close(session) // P3

@@ -18,7 +18,7 @@ import type { SessionManagerContext, SessionQuery } from './manager-context.ts'
 import { Pings } from './pings.ts'
 import { ReplayGate, type WaitingCall } from './replay-gate.ts'
 import { Revocations } from './revocations.ts'
-import { RouteCalls } from './route-calls.ts'
+import { type PinInput, RouteCalls } from './route-calls.ts'
 import { type OpenSession, Sessions } from './sessions.ts'
 
 type Introduction = Extract<SessionCall, { readonly kind: 'introduce' }>
@@ -101,6 +101,11 @@ export class SessionManager {
 
   open(opening: Opening, now: Instant): void {
     this.#admission.open(opening, now)
+  }
+
+  pin(input: PinInput, now: Instant): void {
+    const open = this.#sessions.get(input.session)
+    if (open !== undefined) this.routeCalls.pin(open, input, now)
   }
 
   #welcome(session: SessionNumber, now: Instant): void {

@@ -34,8 +34,9 @@ export interface OpenSession {
   isStandby: boolean
   /** Why the node takes no new session. Set until the first call shows what the connection is for. */
   refusal?: string | undefined
-  /** As in the input `session-opened`. */
+  /** These two are as in the input `session-opened`. */
   readonly mayAdminister: boolean
+  readonly ofMember: string | undefined
   /** True for the session of an operator's command. */
   isAdmin?: boolean
   /** As in `SessionReport`. */
@@ -70,7 +71,10 @@ export class Sessions {
   }
 
   open(
-    known: Pick<OpenSession, 'session' | 'program' | 'isEmbedded' | 'refusal' | 'mayAdminister'>,
+    known: Pick<
+      OpenSession,
+      'session' | 'program' | 'isEmbedded' | 'refusal' | 'mayAdminister' | 'ofMember'
+    >,
     now: Instant,
   ): void {
     const { session } = known

@@ -89,7 +89,7 @@ class Watch implements Watched {
     if (Driver === undefined) return void loadDriver()
     if (newCas) Driver.trustCas(newCas)
     newCas = undefined
-    if (published && nodes) this.#driver = Driver.start(this, published, nodes)
+    if (published && nodes) this.#driver = Driver.renew(this, published, nodes)
   }
 
   #stop(): void {

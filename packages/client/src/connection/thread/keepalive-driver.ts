@@ -45,10 +45,19 @@ export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
   readonly #parts: Parts
   readonly #ending = new AbortController()
 
-  static start(
+  /** Begins with a side connection to the node of the session's route. */
+  static renew(
     watched: Watched,
     published: PublishedState,
     nodes: Nodes,
+  ): KeepaliveDriver | undefined {
+    return KeepaliveDriver.start(watched, published, dialsOf(nodes, published.state.opened.node))
+  }
+
+  static start(
+    watched: Watched,
+    published: PublishedState,
+    { port, dial, others, pinnedUntil }: Dials,
   ): KeepaliveDriver | undefined {
     const { ofSession, secret, introduction, limits } = watched.request
     const { version, shared, wall } = published
@@ -63,13 +72,11 @@ export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
     if (memory.isTaken) return undefined
     const shiftMs = shared - published.now
     const jumpMs = timeOfDay() - wall - (now() - shared)
-    const { dial, others, dialOwn } = dialsOf(nodes)
-    const port = new SidePort(dialOwn, nodes.address, published.state.opened.node)
     const machine = new KeepaliveSession(
       {
         state: shifted(published.state, shiftMs),
         lostMs: jumpMs < JUMP_MS_MIN ? 0 : jumpMs,
-        ...{ secret, introduction, limits, first: connectionOf(port), routes: memory },
+        ...{ secret, introduction, limits, first: connectionOf(port), routes: memory, pinnedUntil },
         takeOver(ledger) {
           if (!memory.takeOver(version)) return false
           watched.catchUp()
@@ -132,12 +139,17 @@ function shifted({ baseUntil, extension, lastGrant, ...rest }: RouteState, ms: n
 }
 
 interface Dials {
-  readonly dialOwn: (signal: AbortSignal) => Promise<SessionPort>
+  /** The side connection. */
+  readonly port: SessionPort
   readonly dial: DialNext
-  readonly others: OtherNodes | undefined
+  readonly others?: OtherNodes | undefined
+  /** As in `FailoverOptions`. */
+  readonly pinnedUntil?: () => Instant
 }
 
-function dialsOf({ address, clusterId, given, follows, dialing }: Nodes): Dials {
+type DialOwn = (signal: AbortSignal) => Promise<SessionPort>
+
+function dialsOf({ address, clusterId, given, follows, dialing }: Nodes, node: string): Dials {
   const options = dialing as DialOptions
   const others = follows ? createOtherNodes(given[0] ?? '', options) : undefined
   const once = others ? withReports(dialOnce, others.onReport) : dialOnce
@@ -148,7 +160,11 @@ function dialsOf({ address, clusterId, given, follows, dialing }: Nodes): Dials 
     id === (clusterId ?? id) ? undefined : Promise.resolve('the node is of another cluster')
   return {
     others,
-    dialOwn: async (signal) => (await once([address], dialing, signal)).port,
+    port: new SidePort(
+      async (signal) => (await once([address], dialing, signal)).port,
+      address,
+      node,
+    ),
     dial: async (signal, _, seeker) =>
       withClusterCheck(await openPort(signal, tokens(), undefined, true, seeker), { onLease }),
   }
@@ -158,13 +174,13 @@ function dialsOf({ address, clusterId, given, follows, dialing }: Nodes): Dials 
 class SidePort implements SessionPort {
   readonly outliveMs = OUTLIVE_MS
   readonly address: string
-  readonly #dial: Dials['dialOwn']
+  readonly #dial: DialOwn
   readonly #node: string
   readonly #closing = new AbortController()
   #port: SessionPort | undefined
   #isOpen = false
 
-  constructor(dial: Dials['dialOwn'], address: string, node: string) {
+  constructor(dial: DialOwn, address: string, node: string) {
     this.#dial = dial
     this.address = address
     this.#node = node

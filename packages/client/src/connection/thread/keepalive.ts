@@ -16,6 +16,7 @@ import {
   type Nodes,
   RENEWALS,
   SESSIONS_WITH_LOCKS,
+  type SharedSessionParts,
   type ToThread,
   UPDATES,
   type WatchRequest,
@@ -82,41 +83,17 @@ Move long synchronous work to a worker, or limit it with mayBlockMs.`
       limits: mayBlockMs < Infinity ? { ...options.limits, sessionTimeoutMs: 0 } : options.limits,
     }
     thread.postMessage(request, [port])
-    return new SessionLink({ ...request, port: port1 }, route, this.settings, portOf)
-  }
-}
-
-type PortOf = (connection: number) => RedialablePort | undefined
-
-class SessionLink extends ProgramMemory implements KeepaliveLink {
-  readonly #request: WatchRequest
-  readonly #settings: KeepaliveSettings
-  readonly #portOf: PortOf
-  #told = { connection: 0, at: -Infinity }
-  #updates = 0
-
-  constructor(request: WatchRequest, route: number, settings: KeepaliveSettings, portOf: PortOf) {
-    super(request, route, (log) => request.port.postMessage({ log } satisfies ToThread))
-    this.#request = request
-    this.#settings = settings
-    this.#portOf = portOf
+    return new SessionLink({ ...request, port: port1 }, route, (connection) =>
+      this.#nodesOf(portOf(connection)),
+    )
   }
 
-  publish(state: RouteState, now: Instant): void {
-    const published = { state, version: this.version, now, shared: sharedNow(), wall: timeOfDay() }
-    const isKnown = state.connection === this.#told.connection && now < this.#told.at + NODES_MS
-    const nodes = isKnown ? undefined : this.#nodesOf(state.connection)
-    if (nodes !== undefined) this.#told = { connection: state.connection, at: now }
-    this.#request.port.postMessage({ published, ...(nodes && { nodes }) } satisfies ToThread)
-  }
-
-  #nodesOf(connection: number): Nodes | undefined {
-    const port = this.#portOf(connection)
+  #nodesOf(port: RedialablePort | undefined): Nodes | undefined {
     if (port?.dialing === undefined) return undefined
-    const { tokens } = this.#settings
+    const { tokens } = this.settings
     // Signals and callbacks cannot be sent to a thread.
     const { cluster, tls, outliveMs, members, transport } = port.dialing
-    const given = members?.map(({ address }) => address) ?? this.#settings.given
+    const given = members?.map(({ address }) => address) ?? this.settings.given
     const isTls = (one = ''): boolean => /^(wss|tls):/i.test(one)
     if (transport !== undefined || [port.address, ...given].some(isTls)) shareCas()
     const token = port.newestToken?.() ?? port.dialing.token
@@ -131,6 +108,31 @@ class SessionLink extends ProgramMemory implements KeepaliveLink {
     })
     const [address, clusterId] = [port.address ?? '', port.clusterId?.()]
     return { address, clusterId, given, follows: tokens !== undefined, dialing }
+  }
+}
+
+type PortOf = (connection: number) => RedialablePort | undefined
+
+type NodesOf = (connection: number) => Nodes | undefined
+
+export class SessionLink extends ProgramMemory implements KeepaliveLink {
+  readonly #request: SharedSessionParts
+  readonly #nodesOf: NodesOf
+  #told = { connection: 0, at: -Infinity }
+  #updates = 0
+
+  constructor(request: SharedSessionParts, route: number, nodesOf: NodesOf) {
+    super(request, route, (log) => request.port.postMessage({ log } satisfies ToThread))
+    this.#request = request
+    this.#nodesOf = nodesOf
+  }
+
+  publish(state: RouteState, now: Instant): void {
+    const published = { state, version: this.version, now, shared: sharedNow(), wall: timeOfDay() }
+    const isKnown = state.connection === this.#told.connection && now < this.#told.at + NODES_MS
+    const nodes = isKnown ? undefined : this.#nodesOf(state.connection)
+    if (nodes !== undefined) this.#told = { connection: state.connection, at: now }
+    this.#request.port.postMessage({ published, ...(nodes && { nodes }) } satisfies ToThread)
   }
 
   /** The thread's lease updates since the last call, converted to the clock of `now`. */

@@ -153,6 +153,11 @@ export class ThreadMemory {
     return (Atomics.load(this.#words, OWNER) & TAKEN) !== 0
   }
 
+  /** True once the program has ended the session. */
+  get isHalted(): boolean {
+    return (Atomics.load(this.#words, OWNER) & HALTED) !== 0
+  }
+
   /** False while the program has claimed the session, and if it has attached or confirmed since that version. */
   takeOver(version: number): boolean {
     const owner = version * ROUTE

@@ -16,17 +16,21 @@ export const SESSIONS_WITH_LOCKS = 0
 /** How often the thread has renewed a lease. */
 export const RENEWALS = 1
 
-/** Asks the thread to keep a session alive whenever its program blocks, until `port` closes. */
-export interface WatchRequest {
+/** What a thread needs to take a session over. */
+export interface SharedSessionParts {
   /** Takes `ToThread`, and gives `LeaseUpdate`. */
   readonly port: MessagePort
   readonly ofSession: Int32Array
   readonly ofProgram: Int32Array
-  /** One number: the `sharedNow` of a recent turn of the program's event loop. */
-  readonly turnAt: Float64Array
   readonly secret: string
   readonly introduction: SessionCall | undefined
   readonly limits: ClientLimits
+}
+
+/** Asks the thread to keep a session alive whenever its program blocks, until `port` closes. */
+export interface WatchRequest extends SharedSessionParts {
+  /** One number: the `sharedNow` of a recent turn of the program's event loop. */
+  readonly turnAt: Float64Array
   readonly mayBlockMs: Millis
 }
 
@@ -63,7 +67,7 @@ export type LeaseUpdate = StandInNews & { readonly version?: number }
 
 /** A session as the thread knows it. */
 export interface Watched {
-  readonly request: WatchRequest
+  readonly request: SharedSessionParts
   readonly known: ToThread
   /** The program's `sharedNow`, or a little less: Bun and Deno restart that clock in each thread. */
   now(): Instant

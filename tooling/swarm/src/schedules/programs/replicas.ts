@@ -18,4 +18,6 @@ const threadEnds: Schedule = {
 export const withReplicas: readonly Schedule[] = [
   threadEnds,
   { ...storeFaultsDrawn, name: 'threads-in-faults' },
+  { ...threadEnds, name: 'busy-replicas' },
+  { ...storeFaultsDrawn, name: 'busy-replicas-in-faults' },
 ]

@@ -1,4 +1,5 @@
 /** Gives each process the shipped register, on a simulated host, and checks its answers against the truth. */
+
 import {
   type RegisterAnswer,
   RegisterCore,
@@ -8,6 +9,7 @@ import {
 import { acceptChannel } from '@holdfast/node/internal/accept'
 import type { Instant, NodeName } from '@holdfast/primitives'
 import type { Random } from '@holdfast/primitives/internal'
+import { MEMBER_PROGRAM } from '@holdfast/session/internal'
 import type { WorldNode } from '../../base/world-node.ts'
 import { Violation } from '../../checkers/checker.ts'
 import type { SwarmOptions } from '../options.ts'
@@ -56,12 +58,15 @@ export class Registers {
   }
 
   /** Lets the node's shipped code accept a client. Only that code records the client in the PID file. */
-  acceptClient(node: WorldNode): void {
+  acceptClient(node: WorldNode, name = ''): void {
     if (this.#site.options.store === undefined) return
     const ignore = (): void => undefined
-    const gateway = { accept: () => this.#withClients.add(node.incarnation) }
+    // The program of a member relies on no lease of this node.
+    const gateway = {
+      accept: () => name === MEMBER_PROGRAM || this.#withClients.add(node.incarnation),
+    }
     const acceptors = { peers: { accept: ignore }, gateway, register: this.of(node).register }
-    acceptChannel({ remote: { role: 'client' }, close: ignore }, acceptors)
+    acceptChannel({ remote: { role: 'client', node: name }, close: ignore }, acceptors)
   }
 
   noteEnd({ name, incarnation = '' }: WorldNode, why: 'crash' | 'stop'): void {

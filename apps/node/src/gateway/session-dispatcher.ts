@@ -46,7 +46,7 @@ export interface SessionDispatcher {
 /** What the connection reveals about its client. */
 export type SessionLabel = Pick<
   Extract<NodeInput, { readonly kind: 'session-opened' }>,
-  'label' | 'from' | 'login' | 'mayAdminister' | 'isEmbedded' | 'ofMember'
+  'label' | 'from' | 'login' | 'mayAdminister' | 'isEmbedded' | 'mayBranch' | 'ofMember'
 >
 
 /** The part of the dispatcher that one connection uses. */

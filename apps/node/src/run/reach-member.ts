@@ -4,13 +4,14 @@ import type { Incarnation } from '@holdfast/primitives'
 import type { Reach } from '../gateway/local-port.ts'
 import type { IncarnationOptions } from './transport-setup.ts'
 
-/** `undefined` unless the members admit each other by their keys in a store, over the built-in transport. */
+/** `undefined` unless the node has a thread, and the members admit each other by their keys in a store, over the built-in transport. */
 export function reachOf(
-  { register, peerToken, transport, tls, cluster = 'holdfast' }: IncarnationOptions,
+  { isThreaded, register, peerToken, transport, tls, cluster = 'holdfast' }: IncarnationOptions,
   ofMember: Incarnation,
   view: () => View | undefined,
 ): Reach | undefined {
-  if (register === undefined || peerToken !== undefined || transport !== undefined) return undefined
+  if (!isThreaded || register === undefined || peerToken !== undefined || transport !== undefined)
+    return undefined
   return async (node) => {
     const listed = view()?.members.find((one) => one.node === node)?.address ?? ''
     const pair = await register.peerKeys.forDial({ node, address: listed })

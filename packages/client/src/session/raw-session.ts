@@ -53,6 +53,7 @@ export type RawEvent = Exclude<
       | 'replay'
       | 'resumed'
       | 'registered'
+      | 'recall'
       | 'moved'
   }
 >

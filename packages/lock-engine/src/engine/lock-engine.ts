@@ -22,7 +22,13 @@ import type { SavedLock, SavedRequest, SavedSession, SavedValue } from './saved/
 /** An input to the engine. */
 export type EngineInput =
   | { readonly kind: 'tick' }
-  | { readonly kind: 'session-opened'; readonly session: number; readonly label: string }
+  | {
+      readonly kind: 'session-opened'
+      readonly session: number
+      readonly label: string
+      /** True for a session that gets `queued` events even without a route. */
+      readonly wantsQueued?: boolean
+    }
   /** Obsolete: has no effect. Use `session-route`. */
   | {
       readonly kind: 'session-ticket'

@@ -100,9 +100,14 @@ export class HolderTable {
 
   // --- sessions and their calls -----------------------------------------------------------------
 
-  openSession(session: number, label: string): void {
+  openSession(session: number, label: string, wantsQueued = false): void {
     if (!this.registry.sessions.has(session))
-      this.registry.sessions.set(session, { label, locks: new BusyMap(), lone: new NumberMap() })
+      this.registry.sessions.set(session, {
+        label,
+        wantsQueued,
+        locks: new BusyMap(),
+        lone: new NumberMap(),
+      })
   }
 
   /** False for a session that has ended or migrated to another node. */
@@ -249,7 +254,9 @@ export class HolderTable {
     onQueued(this.#engine, lock, answer)
     this.#timeouts.start(lock, this.#engine.now)
     const { session, sessionLock, pending } = lock
-    if (pending?.call === undefined || !this.#engine.hasRoute(session)) return
+    const isWanted =
+      this.#engine.hasRoute(session) || this.registry.sessions.get(session)?.wantsQueued
+    if (pending?.call === undefined || !isWanted) return
     this.#engine.event(session, {
       kind: 'queued',
       call: pending.call,

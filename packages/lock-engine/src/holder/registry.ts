@@ -13,6 +13,8 @@ import { type Quota, Quotas } from './quotas.ts'
 
 export interface SessionLocks {
   readonly label: string
+  /** As in the input `session-opened`. */
+  readonly wantsQueued?: boolean
   /**
    * The session's full (not lone) locks, by its lock numbers. Each number is in one of the two maps. This one
    * preserves insertion order, because the deadlock search iterates over it and may stop early.

@@ -10,7 +10,7 @@ import type { Random } from '@holdfast/primitives/internal'
 import { exitProcess } from '../faults/store-faults.ts'
 import type { World } from '../world/world.ts'
 import { atExit, type ReplicaThread } from './replica-process.ts'
-import { withoutProcess } from './sockets.ts'
+import { type Sockets, withoutProcess } from './sockets.ts'
 import { delay } from './virtual-system.ts'
 
 const START_POLL_MS = 20
@@ -19,14 +19,14 @@ const START_POLL_MS = 20
 export function createNodeInThread(
   world: World,
   thread: ReplicaThread,
-  { random, addressOf }: { readonly random: Random; addressOf(node: string): string },
+  { random, sockets }: { readonly random: Random; readonly sockets: Sockets },
   onDown: () => void,
 ): DaemonNode {
   const { node } = thread.os
   let latest: { readonly of: unknown; readonly dispatcher: SessionDispatcher } | undefined
   const dispatcher = (): SessionDispatcher => {
     if (latest === undefined || latest.of !== node.incarnation)
-      latest = { of: node.incarnation, dispatcher: createDispatcher(world, thread) }
+      latest = { of: node.incarnation, dispatcher: createDispatcher(world, thread, sockets) }
     return latest.dispatcher
   }
   const exit = (): undefined => {
@@ -46,7 +46,7 @@ export function createNodeInThread(
         dispatcher(),
         () => undefined,
         async (member) => {
-          const members = [{ node: member, address: addressOf(member) }]
+          const members = [{ node: member, address: sockets.addressOf(member) }]
           return { cluster: 'holdfast', ofMember, members, token: thread.program.padEnd(16, '.') }
         },
       )
@@ -59,14 +59,18 @@ export function createNodeInThread(
 }
 
 /** The shipped dispatcher, for the node's present incarnation. The world numbers all sessions itself. */
-function createDispatcher(world: World, thread: ReplicaThread): SessionDispatcher {
+function createDispatcher(
+  world: World,
+  thread: ReplicaThread,
+  sockets: Sockets,
+): SessionDispatcher {
   const { node } = thread.os
   const { incarnation } = node
   const numbers = new Map<number, number>()
   const open = (own: number): number =>
     world.embed(node, (event) => {
       if (event.kind === 'recall') world.counts.recalls += 1
-      thread.after(0, () => dispatcher.deliver(own, [event]))
+      thread.after(0, () => dispatcher.deliver(own, [sockets.withAddresses(event)]))
     }).session
   const dispatcher = createSessionDispatcher((given) => {
     const input = given as Extract<NodeInput, { readonly session: number }>

@@ -18,6 +18,7 @@ import { createNodeInThread } from './node-in-thread.ts'
 import type { Clock } from './process.ts'
 import type { ProgramSetup } from './program.ts'
 import { type NodeWorker, OsProcess, ReplicaThread } from './replica-process.ts'
+import type { Sockets } from './sockets.ts'
 import { delay } from './virtual-system.ts'
 
 const ENDS = ['thread throws', 'thread throws', 'thread is terminated', 'exits'] as const
@@ -33,7 +34,7 @@ const STORE = {
 
 interface Surroundings {
   readonly clock: Clock
-  addressOf(node: string): string
+  readonly sockets: Sockets
 }
 
 /** In the scripts with replicas, makes the program with this index one, if the world has a node for it. */
@@ -41,47 +42,35 @@ export function withOwnNode(
   setup: ProgramSetup,
   at: number,
   world: World,
-  { clock, addressOf }: Surroundings,
+  { clock, sockets }: Surroundings,
 ): ProgramSetup {
   const node = world.nodes[at]
   if (!node || !withReplicas.some(({ name }) => name === world.options.schedule)) return setup
-  const replica = new Replica(setup.name, world, { clock, addressOf }, node)
+  const replica = new Replica(setup.name, world, { clock, sockets }, node)
   const { isBusy } = replica
   const blocks = isBusy && setup.random.chance(1, 2)
   const fate = blocks
     ? 'stands-still'
     : setup.random.pick(['stays', 'finishes', 'closes', 'stands-still'] as const)
-  const { start, connect, job } = replica
+  const { start, connect, job, blocker } = replica
+  replicasOf.set(world, [...(replicasOf.get(world) ?? []), replica])
   return {
     ...setup,
     fate,
     isBusy,
-    jobs: isBusy ? [job, blocker, blocker] : [job],
+    jobs: [isBusy ? blocker : job],
     start,
     connect,
-    alwaysJobs: [job, setup.random.pick(setup.jobs)],
+    alwaysJobs: [isBusy ? blocker : job, setup.random.pick(setup.jobs)],
   }
 }
 
-/** Blocks under locks that the replicas share, which are in its branches, until a node may have gone. */
-const blocker: Job = async (context) => {
-  const { cluster, process, checker, random } = context
-  const key = `replicas/${random.pick(['a', 'b', 'c', 'd', 'e', 'f'])}`
-  const entry = await take(context, cluster.lockspace('replicas'), key, { mode: 'EX' })
-  await holding(context, entry, async () => {
-    await delay(random.below(300))
-    if (process.isStalled || random.chance(2, 3)) return
-    const forMs = random.below(Math.ceil(2 * checker.promiseMs))
-    checker.faults.add({ kind: 'outage', program: process.program, isBlock: true }, forMs)
-    process.stall(forMs, random.chance(1, 2))
-    await delay(1)
-  })
-}
+const replicasOf = new WeakMap<World, readonly Replica[]>()
 
 class Replica {
   /** True if its program opens branches. */
   readonly isBusy: boolean
-  readonly #addressOf: Surroundings['addressOf']
+  readonly #sockets: Sockets
   readonly #name: string
   readonly #world: World
   readonly #clock: Clock
@@ -94,9 +83,9 @@ class Replica {
   /** Set while the node is down because of this replica. */
   #endFault: (() => void) | undefined
 
-  constructor(name: string, world: World, { clock, addressOf }: Surroundings, node: WorldNode) {
+  constructor(name: string, world: World, { clock, sockets }: Surroundings, node: WorldNode) {
     this.isBusy = world.options.schedule?.startsWith('busy-replicas') === true
-    this.#addressOf = addressOf
+    this.#sockets = sockets
     this.#name = name
     this.#world = world
     this.#clock = clock
@@ -113,7 +102,7 @@ class Replica {
   readonly start = (): ReplicaThread => {
     this.#main?.kill()
     const main = new ReplicaThread(this.#name, new OsProcess(this.#world, this.#clock, this.#node))
-    main.onWorker = (worker) => worker.thread.after(0, () => this.#serve(main, worker))
+    main.onWorker = (worker) => worker.thread.after(0, () => this.#serve(worker))
     main.onUncaught = (error) => {
       if (!NodeError.is(error)) throw error
       this.#exit(main)
@@ -121,6 +110,7 @@ class Replica {
     // A process notices its death at its next event.
     const poll = (): void => main.after(DEATH_POLL_MS, poll)
     poll()
+    void main.death.promise.then(() => this.#sockets.kill(main))
     this.#main = main
     return main
   }
@@ -167,16 +157,38 @@ class Replica {
     })
   }
 
+  /** Holds locks that the replicas share, most of them in its branches, and blocks. Some replica may end meanwhile. */
+  readonly blocker: Job = async (context) => {
+    const { cluster, process, checker, random } = context
+    const key = `replicas/${random.pick(['a', 'b', 'c', 'd'])}`
+    const entry = await take(context, cluster.lockspace('replicas'), key, { mode: 'EX' })
+    await holding(context, entry, async () => {
+      await delay(random.below(200))
+      if (!this.#mayFail || random.chance(3, 4)) return
+      const forMs = random.below(Math.ceil(random.pick([1, 2, 5]) * checker.promiseMs))
+      if (random.chance(1, 2)) random.pick(replicasOf.get(this.#world) ?? []).#endWithin(forMs / 2)
+      checker.faults.add({ kind: 'outage', program: process.program, isBlock: true }, forMs)
+      process.stall(forMs, random.chance(1, 2))
+      await delay(1)
+    })
+  }
+
+  #endWithin(ms: number): void {
+    const [main, worker] = [this.#main, this.#worker]
+    if (main && worker)
+      worker.thread.after(this.#random.below(1 + Math.floor(ms)), () => this.#end(main, worker))
+  }
+
   /** Does what `node-thread.ts` does. */
-  #serve(main: ReplicaThread, worker: NodeWorker): void {
+  #serve(worker: NodeWorker): void {
     const program: ToProgram = new Rpc(worker.port as never)
     program.serve({
-      start: (request) => serveNode(program, () => this.#createNode(main, worker), request),
+      start: (request) => serveNode(program, () => this.#createNode(worker), request),
     })
     program.notify('loaded')
   }
 
-  async #createNode(main: ReplicaThread, worker: NodeWorker): Promise<DaemonNode> {
+  async #createNode(worker: NodeWorker): Promise<DaemonNode> {
     const [world, random] = [this.#world, this.#random]
     const { promiseMs } = world.options.timing
     await delay(random.below(300))
@@ -187,8 +199,8 @@ class Replica {
     }
     this.#startNode()
     this.#worker = worker
-    worker.thread.after(random.below(Math.ceil(16 * promiseMs)), () => this.#end(main, worker))
-    return createNodeInThread(world, worker.thread, { random, addressOf: this.#addressOf }, () =>
+    if (!this.isBusy) this.#endWithin(16 * promiseMs)
+    return createNodeInThread(world, worker.thread, { random, sockets: this.#sockets }, () =>
       this.#onDown(),
     )
   }

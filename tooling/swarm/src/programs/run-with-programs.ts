@@ -188,10 +188,7 @@ function createPrograms(
       connect: (options) => connectEmbedded(world, node, options),
     }
   })
-  return setups.map(
-    (setup, at) =>
-      new Program(withOwnNode(setup, at, world, { clock, addressOf: sockets.addressOf })),
-  )
+  return setups.map((setup, at) => new Program(withOwnNode(setup, at, world, { clock, sockets })))
 }
 
 /** Every other program uses semaphores, unless the world is about a single job. */

@@ -54,6 +54,15 @@ export class Sockets {
 
   readonly addressOf = (node: string): string => `wss://${node}.${this.#domain}`
 
+  withAddresses(event: SessionEvent): SessionEvent {
+    if (event.kind !== 'report' || event.status === undefined) return event
+    const members = event.status.members.map((one) => ({
+      ...one,
+      address: this.addressOf(one.node),
+    }))
+    return { ...event, status: { ...event.status, members } }
+  }
+
   /** The system closes the connections of a killed process. */
   readonly kill = (process: Process): void => {
     process.kill()
@@ -259,7 +268,7 @@ export class Socket implements Channel {
     this.#lease.onEvent(event, now)
     if (event.kind === 'completion' && event.outcome === 'granted' && !this.#lease.isRegistered)
       this.process.observed.unregisteredGrants.set(this.secret, now)
-    if (this.#unread.push(this.#withAddresses(event)) > 1) return
+    if (this.#unread.push(this.#sockets.withAddresses(event)) > 1) return
     this.process.after(this.#random.pick([0, 0, 1]), () => this.#read())
   }
 
@@ -288,13 +297,6 @@ export class Socket implements Channel {
     // After a stall the lease may have expired before this read.
     if (event.kind === 'registered' && !hasJustWoken)
       observed.unregisteredGrants.delete(this.secret)
-  }
-
-  #withAddresses(event: SessionEvent): SessionEvent {
-    if (event.kind !== 'report' || event.status === undefined) return event
-    const { addressOf } = this.#sockets
-    const members = event.status.members.map((one) => ({ ...one, address: addressOf(one.node) }))
-    return { ...event, status: { ...event.status, members } }
   }
 }
 

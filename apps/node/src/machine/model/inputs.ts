@@ -86,6 +86,8 @@ export type NodeInput =
       readonly mayAdminister?: boolean
       /** True for an in-process client, which cannot outlive a restart of the node. */
       readonly isEmbedded?: boolean
+      /** True for an embedded session whose program may open branches. */
+      readonly mayBranch?: boolean
       /** For the branch of another member's embedded program: that member's incarnation. */
       readonly ofMember?: Incarnation
     }

@@ -56,7 +56,11 @@ export class Admission {
     // The client chooses the label, and other nodes accept only 64 characters of it.
     const program = { name: label.slice(0, 64), ...(from === undefined ? {} : { from }), ...login }
     this.#sessions.open({ session, program, isEmbedded, refusal, mayAdminister, ofMember }, now)
-    engine.handle({ kind: 'session-opened', session, label }, now)
+    // A call in a branch waits until an earlier one on its name has a place in the queue (U1).
+    engine.handle(
+      { kind: 'session-opened', session, label, wantsQueued: opening.mayBranch === true },
+      now,
+    )
     if (refusal === undefined) this.#welcome(session, now)
     else if (isEmbedded) this.#lifetimes.endByNode(session, 'refused', now, refusal)
   }

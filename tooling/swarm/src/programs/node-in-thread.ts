@@ -7,6 +7,7 @@ import {
 } from '@holdfast/node/internal/embed'
 import type { NodeInput } from '@holdfast/node/internal/machine'
 import type { Random } from '@holdfast/primitives/internal'
+import { Violation } from '../checkers/checker.ts'
 import { exitProcess } from '../faults/store-faults.ts'
 import type { World } from '../world/world.ts'
 import { atExit, type ReplicaThread } from './replica-process.ts'
@@ -70,6 +71,13 @@ function createDispatcher(
   const open = (own: number): number =>
     world.embed(node, (event) => {
       if (event.kind === 'recall') world.counts.recalls += 1
+      // Only a full node may refuse a recalled branch.
+      if (
+        event.kind === 'closed' &&
+        event.detail?.includes('not failed over to its own node') &&
+        !world.options.locksMax
+      )
+        throw new Violation('programs', `${thread.program}: ${event.detail}`)
       thread.after(0, () => dispatcher.deliver(own, [sockets.withAddresses(event)]))
     }).session
   const dispatcher = createSessionDispatcher((given) => {

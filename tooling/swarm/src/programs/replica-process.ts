@@ -101,10 +101,11 @@ export class NodeWorker extends EventEmitter {
   readonly port: MessagePort
   readonly thread: ReplicaThread
 
-  constructor(port: MessagePort, { program, os }: ReplicaThread) {
+  constructor(port: MessagePort, { program, os, pid }: ReplicaThread) {
     super()
     this.port = port
     this.thread = new ReplicaThread(program, os)
+    this.thread.pid = pid
     port.owner = this.thread
   }
 

@@ -26,6 +26,8 @@ const FIRST_BATCH_SIZE = 24
  * answers trigger more calls.
  */
 const BUSY_CALLS = 4
+/** That holds for so many turns, because a program with branches spreads its calls unevenly over its ports. */
+const BUSY_TURNS = 32
 /** Cheaper than `queueMicrotask`, which creates an async resource each time. */
 const RESOLVED = Promise.resolve()
 
@@ -93,7 +95,7 @@ class CallQueue {
   readonly #fail: (reason: string) => void
   #waiting: SessionCall[] = []
   #batchSize = FIRST_BATCH_SIZE
-  #isBusy = false
+  #busyTurns = 0
   #isFull = false
   #isRefused = false
 
@@ -109,7 +111,7 @@ class CallQueue {
       return
     }
     const count = this.#waiting.push(call)
-    if (count === 1 && !this.#isBusy) void RESOLVED.then(this.#endTurn)
+    if (count === 1 && this.#busyTurns <= 0) void RESOLVED.then(this.#endTurn)
     else if (count === 1) setImmediate(this.#endTurn)
     // A long loop of calls runs no microtask.
     if (call.kind === 'ping') this.#flush()
@@ -137,7 +139,8 @@ class CallQueue {
   }
 
   readonly #endTurn = (): void => {
-    this.#isBusy = this.#waiting.length >= BUSY_CALLS || this.#batchSize > FIRST_BATCH_SIZE
+    const isBusy = this.#waiting.length >= BUSY_CALLS || this.#batchSize > FIRST_BATCH_SIZE
+    this.#busyTurns = isBusy ? BUSY_TURNS : this.#busyTurns - 1
     this.#batchSize = FIRST_BATCH_SIZE
     this.#flush()
   }

@@ -1,4 +1,4 @@
-/** What an embedded program needs of its own node to have branches (H1 to H4 in `moves.md`). */
+/** What an embedded program needs of its own node to have branches (Z1 to Z4 in `moves.md`). */
 import { MessageChannel, type MessagePort } from 'node:worker_threads'
 import type { NodeName } from '@holdfast/primitives'
 import type { SessionPort } from '@holdfast/session/internal'

@@ -115,7 +115,7 @@ export class Branches {
   examine(target: BranchTarget, branch: Member, now: Instant): void {
     branch.askStatus(now, (report, at) => {
       if (!this.primary.options.isEmbedded) return this.onCandidate(target, at, branch, report)
-      // H1: the pin went ahead of this query, so its answer shows that the program's node has it.
+      // Z1: the pin went ahead of this query, so its answer shows that the program's node has it.
       this.primary.askStatus(at, (own, then) =>
         this.onCandidate(target, then, branch, own && report),
       )

@@ -86,7 +86,7 @@ export class ProgramMachine implements Owner {
     const secret = secretOfBranch(primary.options.offer?.secret ?? '', this.#branchCount)
     const offer = { secret, lasts: true }
     if (!primary.options.isEmbedded) return { offer, keepsSpare: true }
-    const pinnedUntil = (): Instant => primary.failover.conn.lease.until // H1
+    const pinnedUntil = (): Instant => primary.failover.conn.lease.until // Z1
     return { offer, pinnedUntil, limits: { ...limits, sessionTimeoutMs: 0 } }
   }
 

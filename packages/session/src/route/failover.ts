@@ -312,7 +312,7 @@ export class FailoverManager implements CallSink {
   #onClosed(event: Event<'closed'>, now: Instant): void {
     const { conn } = this
     const { lease } = conn
-    const isKept = this.#isPinned && event.reason === 'session-expired' // H2
+    const isKept = this.#isPinned && event.reason === 'session-expired' // Z2
     if (conn.attached === undefined || !(isKept || FAILOVER_REASONS.includes(event.reason))) {
       // The program must stop using its locks before the node receives `close`.
       this.#owner.onNews?.({ kind: 'ended', end: toEnd(event) })

@@ -53,7 +53,7 @@ export interface FailoverOptions {
   readonly keepsSpare?: boolean
   /**
    * For a branch that its program's own node has pinned: the expiry of the primary session's lease, on which the branch
-   * relies in place of its own (H1 in `moves.md`).
+   * relies in place of its own (Z1 in `moves.md`).
    */
   readonly pinnedUntil?: (() => Instant) | undefined
   /** The sessions of a program share these two. */

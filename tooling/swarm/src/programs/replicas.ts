@@ -61,7 +61,7 @@ export function withOwnNode(
     jobs: [isBusy ? blocker : job],
     start,
     connect,
-    alwaysJobs: [isBusy ? blocker : job, setup.random.pick(setup.jobs)],
+    alwaysJobs: [...(isBusy ? Array(6).fill(blocker) : [job]), setup.random.pick(setup.jobs)],
   }
 }
 
@@ -160,13 +160,14 @@ class Replica {
   /** Holds locks that the replicas share, most of them in its branches, and blocks. Some replica may end meanwhile. */
   readonly blocker: Job = async (context) => {
     const { cluster, process, checker, random } = context
-    const key = `replicas/${random.pick(['a', 'b', 'c', 'd'])}`
+    const key = `replicas/${random.pick(['a', 'b', 'c'])}`
     const entry = await take(context, cluster.lockspace('replicas'), key, { mode: 'EX' })
     await holding(context, entry, async () => {
       await delay(random.below(200))
       if (!this.#mayFail || random.chance(3, 4)) return
       const forMs = random.below(Math.ceil(random.pick([1, 2, 5]) * checker.promiseMs))
-      if (random.chance(1, 2)) random.pick(replicasOf.get(this.#world) ?? []).#endWithin(forMs / 2)
+      const others = replicasOf.get(this.#world)?.filter((one) => one !== this) ?? []
+      if (others.length > 0 && random.chance(2, 3)) random.pick(others).#endWithin(forMs / 2)
       checker.faults.add({ kind: 'outage', program: process.program, isBlock: true }, forMs)
       process.stall(forMs, random.chance(1, 2))
       await delay(1)
@@ -206,7 +207,10 @@ class Replica {
   }
 
   #end(main: ReplicaThread, worker: NodeWorker): void {
-    const [{ counts, simulation }, how] = [this.#world, this.#random.pick(ENDS)]
+    const [{ counts, simulation }, how] = [
+      this.#world,
+      this.isBusy && this.#random.chance(1, 2) ? 'exits' : this.#random.pick(ENDS),
+    ]
     if (!this.#mayFail || main.isExiting || this.#node.state !== 'running') return
     counts[how === 'exits' ? 'replicaExits' : 'threadEnds'] += 1
     simulation.trace.add(simulation.now, this.#name, how, undefined)

@@ -188,7 +188,11 @@ function createPrograms(
       connect: (options) => connectEmbedded(world, node, options),
     }
   })
-  return setups.map((setup, at) => new Program(withOwnNode(setup, at, world, { clock, sockets })))
+  // Beside other clients, a node's exit would be waited out.
+  const areAllReplicas = world.options.schedule === 'busy-replicas' && world.options.seed % 3 > 0
+  return setups
+    .slice(0, areAllReplicas ? world.nodes.length : undefined)
+    .map((setup, at) => new Program(withOwnNode(setup, at, world, { clock, sockets })))
 }
 
 /** Every other program uses semaphores, unless the world is about a single job. */

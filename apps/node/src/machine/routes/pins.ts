@@ -1,5 +1,5 @@
 /**
- * The branches that this node's own programs have at other members (H1 to H4 in `moves.md`).
+ * The branches that this node's own programs have at other members (Z1 to Z4 in `moves.md`).
  *
  * Invariant: no master frees the locks of a pinned branch unless its program asks for that. They go only after a poll
  * or a view change, and both need this node's answer. So the program relies on the lease of its primary session alone.
@@ -93,12 +93,12 @@ export class Pins {
     }
   }
 
-  /** True while this node's grace must not elapse (H2). */
+  /** True while this node's grace must not elapse (Z2). */
   get hasLost(): boolean {
     return [...this.#pins.values()].some(({ isLost }) => isLost === true)
   }
 
-  /** True while this node must not answer the poll of that route (H2). */
+  /** True while this node must not answer the poll of that route (Z2). */
   holds(id: string, route: number): boolean {
     return this.#pins.get(id)?.route === route
   }

@@ -94,7 +94,7 @@ export class Routes {
   constructor(node: RoutesContext) {
     this.#node = node
     this.pins = new Pins(node)
-    const awaitsClients = (): boolean => node.awaitsClients() || this.pins.hasLost // H2
+    const awaitsClients = (): boolean => node.awaitsClients() || this.pins.hasLost // Z2
     this.barrier = new ReclaimBarrier({ membership: node.membership, awaitsClients }, this.registry)
   }
 
@@ -147,7 +147,7 @@ export class Routes {
     this.#answerDue(id)
   }
 
-  /** Call this in an active view. The lease of a former member's program has expired by then (H4). */
+  /** Call this in an active view. The lease of a former member's program has expired by then (Z4). */
   *#endBranchesOfFormerMembers(now: Instant): Iterator<void> {
     for (const { session, ofMember } of this.table.scan()) {
       const members = this.#node.membership.view?.members ?? []
@@ -367,7 +367,7 @@ export class Routes {
     // Only higher routes delay a response, so polls cannot form a wait cycle.
     return (
       this.barrier.hasGraceElapsed &&
-      !this.pins.holds(id, route) && // H2
+      !this.pins.holds(id, route) && // Z2
       this.table.ofId(id).every(({ number, phase }) => number <= route || phase === 'serving')
     )
   }

@@ -152,7 +152,7 @@ export class Lifetimes {
     if (isDead) this.#endedSessions.confirm(session)
   }
 
-  /** Ends the branch of a former member's program, which relies on no lease of this node (H4). */
+  /** Ends the branch of a former member's program, which relies on no lease of this node (Z4). */
   endNow(session: SessionNumber, now: Instant): void {
     if (this.#sessions.has(session))
       this.#context.outbox.notify(session, { kind: 'closed', reason: 'session-expired' })

@@ -1,4 +1,4 @@
-/** A pinned branch in the thread of its program's node, which fails it over while the program blocks (H3 in `moves.md`). */
+/** A pinned branch in the thread of its program's node, which fails it over while the program blocks (Z3 in `moves.md`). */
 import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import type { Instant } from '@holdfast/primitives'
 import type { SessionPort } from '@holdfast/session/internal'

@@ -1,9 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 
-const page = readFileSync(new URL('../reference/glossary.md', import.meta.url), 'utf8')
-const parts = page
-  .split(/^## /m)
+const parts = ['../reference/glossary.md', '../internals/glossary.md']
+  .flatMap((path) => readFileSync(new URL(path, import.meta.url), 'utf8').split(/^## /m))
   .filter((part) => part.startsWith('Terms'))
   .map((part) => [...part.matchAll(/^### (.*)$/gm)].map(([, word = '']) => word))
 const words = parts.flat()

@@ -22,8 +22,8 @@ describe.each(Object.entries(foreignNames))('%s', (page, names) => {
   })
 })
 
-test('from-o2dlm.md numbers the statuses as o2dlm does', () => {
-  const numbered = readPage('guides/from-o2dlm.md').matchAll(/`(DLM_\w+)` \((\d+)\)/g)
+test('from-dlm.md numbers the statuses as o2dlm does', () => {
+  const numbered = readPage('guides/from-dlm.md').matchAll(/`(DLM_\w+)` \((\d+)\)/g)
   const found = [...numbered].map(([, name, number]) => `${number} ${name}`)
   const expected = numberedStatuses.map((name, number) => `${number} ${name}`)
   expect(found.toSorted()).toEqual(expected.toSorted())

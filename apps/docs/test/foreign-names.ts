@@ -79,9 +79,12 @@ const o2dlm = `
 const namesIn = (text: string): readonly string[] => text.trim().split(/\s+/)
 
 export const foreignNames: Readonly<Record<string, readonly string[]>> = {
-  'guides/from-dlm.md': [...namesIn(linux), ...namesIn(dlmTool).map((name) => `dlm_tool ${name}`)],
-  'guides/from-vms.md': namesIn(vms),
-  'guides/from-o2dlm.md': namesIn(o2dlm),
+  'guides/from-dlm.md': [
+    ...namesIn(linux),
+    ...namesIn(dlmTool).map((name) => `dlm_tool ${name}`),
+    ...namesIn(vms),
+    ...namesIn(o2dlm),
+  ],
 }
 
 /** The statuses of o2dlm in the order of their numbers, from 0. */

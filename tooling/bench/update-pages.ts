@@ -4,7 +4,11 @@ import { join } from 'node:path'
 import { HERE } from './measure/root.ts'
 import type { Verdict } from './verdict.ts'
 
-const PAGES = ['apps/docs/reference/performance.md', 'README.md']
+const PAGES = [
+  'apps/docs/reference/performance.md',
+  'apps/docs/reference/recovery-times.md',
+  'README.md',
+]
 
 const cellsOf = (line = ''): readonly string[] =>
   line

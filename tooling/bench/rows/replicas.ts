@@ -11,6 +11,7 @@ const FAILURE_MS = 7_000
 /** Each has a name, a description, the faults of the second and third replica, and a target in seconds. */
 const FAILURES = [
   ['killed', 'one is killed', ['none', 'killed'], 3.2],
+  ['frozen', 'one is frozen', ['none', 'frozen'], 3.5],
   ['exits', 'one calls `process.exit()`', ['none', 'exits'], 1],
   ['blocks', 'one blocks for 5 s', ['none', 'blocks'], 0.5],
   ['killed-and-blocks', 'one is killed, and one blocks for 5 s', ['blocks', 'killed'], 3.2],

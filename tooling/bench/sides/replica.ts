@@ -17,6 +17,7 @@ const sharedName = (): number => Math.floor(Math.random() * shared)
 const FAULT_AFTER_MS = 1_000
 const FAULTS: Readonly<Record<string, () => void>> = {
   killed: () => process.kill(process.pid, 'SIGKILL'),
+  frozen: () => process.kill(process.pid, 'SIGSTOP'),
   exits: () => process.exit(),
   blocks: () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5_000),
 }

@@ -54,7 +54,7 @@ export const EXEMPTIONS = {
       mayLose !== 'nothing' && wasGrantedInFailure && exceedsStallTolerance,
   ),
   'granted-before-cancel': when<{ wasAwaiting: boolean }>(
-    'unless a recovery holds it up, and ends with its grant',
+    'unless a recovery grants them',
     ({ wasAwaiting }) => wasAwaiting,
   ),
   'revoked-by-operator': when<{ reason: string; hadRevocation: boolean }>(
@@ -66,7 +66,7 @@ export const EXEMPTIONS = {
     ({ message }) => message.includes('longer than its maxHoldMs'),
   ),
   'moved-without-right': when<{ reason: string; wasDenied: boolean }>(
-    'It is lost, with the reason `revoked`',
+    'those locks are lost, with the reason `revoked`',
     ({ reason, wasDenied }) => reason === 'revoked' && wasDenied,
   ),
   'other-attributes': when<{ detail: string; reopenings: Reopenings }>(
@@ -111,9 +111,8 @@ export const EXEMPTIONS = {
     ({ isInDoubt, message }) => isInDoubt || message.includes('the cluster has changed'),
   ),
   /** The new node had no capacity for a replayed request, so the replayed unlock finds no lock. */
-  'repeated-unlock-refused': when<{ reason: string }>(
-    'The request rejects with `LockQuotaError`',
-    ({ reason }) => reason.startsWith('there is no lock'),
+  'repeated-unlock-refused': when<{ reason: string }>('then `LockQuotaError`', ({ reason }) =>
+    reason.startsWith('there is no lock'),
   ),
   /** `sessions`: how many have sent the request. */
   'own-unheard-grant': when<Faults & { sessions: number }>(

@@ -25,6 +25,8 @@ function mixWithToday(): void {
   execFileSync('sh', ['-ec', `git archive ${RELEASE} | tar -xC "$0"`, cwd], { cwd: ROOT })
   const ofToday = [
     'node_modules',
+    // Today's sources need today's language.
+    'tsconfig{,.base}.json',
     '{packages,apps,tooling}/*/{src,node_modules,package.json}',
     // This stands in for a node.
     'packages/client/test/support/engine-node.ts',
@@ -41,6 +43,9 @@ function mixWithToday(): void {
   const programs = 'apps/docs/test/programs.test.ts'
   const printsLoss = 'await first.said(/^the term of this process has ended/)'
   fs.writeFileSync(join(cwd, programs), read(programs).replace(printsLoss, ''))
+  // The types of Node.js 26 give `tracingChannel` other type parameters.
+  const tracing = 'apps/docs/examples/opentelemetry.ts'
+  fs.writeFileSync(join(cwd, tracing), read(tracing).replace('Channel<unknown, ', 'Channel<'))
 }
 
 async function run(tool: string, ...args: string[]): Promise<string> {

@@ -18,6 +18,5 @@ export type {
   NodeTls,
   StoreNodeOptions,
 } from './options/options.ts'
-export type { LocalConnectOptions, Node } from './run/create-node.ts'
-export type { StartEnd } from './run/incarnation.ts'
 export { createNode } from './run/lazy-node.ts'
+export type { LocalConnectOptions, Node, StartEnd } from './run/node.ts'

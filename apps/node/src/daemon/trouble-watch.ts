@@ -1,5 +1,5 @@
 import type { Millis } from '@holdfast/primitives'
-import type { Node } from '../run/create-node.ts'
+import type { Node } from '../run/node.ts'
 import type { Log } from './log.ts'
 
 const CHECK_MS: Millis = 5_000

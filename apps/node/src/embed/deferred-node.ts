@@ -5,7 +5,7 @@ import { untilAbort } from '../host/until-abort.ts'
 import { NodeError } from '../options/errors.ts'
 import { connectOptions } from '../options/option-names.ts'
 import type { NodeOptions } from '../options/options.ts'
-import type { LocalConnectOptions, LocalNode, Node } from '../run/create-node.ts'
+import type { LocalConnectOptions, LocalNode, Node } from '../run/node.ts'
 
 export function deferredNode(
   start: (closed: AbortSignal) => Promise<LocalNode>,

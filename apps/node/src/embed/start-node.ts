@@ -1,7 +1,7 @@
 import { checkNodeVersion } from '@holdfast/primitives/internal'
 import { connectOptions } from '../options/option-names.ts'
 import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
-import type { LocalNode } from '../run/create-node.ts'
+import type { LocalNode } from '../run/node.ts'
 
 /** Starts a node in a worker thread where one can serve, and else on this event loop. */
 export async function startNode(

@@ -3,11 +3,11 @@
  * can span several incarnations, because it restarts automatically after an eviction.
  */
 
-import { type Cluster, type ClusterOptions, createCluster } from '@holdfast/client'
+import { type Cluster, createCluster } from '@holdfast/client'
 import { type Work, workOf } from '@holdfast/client/internal'
 import type { Millis, NodeName } from '@holdfast/primitives'
 import { checkNodeVersion, defined, plainOptions } from '@holdfast/primitives/internal'
-import type { NodeStatus, SessionPort } from '@holdfast/session/internal'
+import type { NodeStatus } from '@holdfast/session/internal'
 import type { HostRegister, ProofOfDeath } from '@holdfast/store/register'
 import { delay } from '@holdfast/transport/timers'
 import { createLocalPort, type LocalPort } from '../gateway/local-port.ts'
@@ -25,68 +25,14 @@ import type { NodeOptions, NodeTls, StoreNodeOptions } from '../options/options.
 import { withTransport } from '../options/transport-option.ts'
 import type { Access } from '../rights/access.ts'
 import { hostLimits } from './host-limits.ts'
-import type { RunningIncarnation, StartEnd } from './incarnation.ts'
+import type { RunningIncarnation } from './incarnation.ts'
 import { type DaemonDefaults, embedDefaults } from './membership-options.ts'
+import type { LocalConnectOptions, LocalNode, StartEnd } from './node.ts'
 import { startIncarnation } from './start-incarnation.ts'
 import { registerOf, withName } from './store-mode.ts'
 import { type IncarnationOptions, renewTls } from './transport-setup.ts'
 
 const RESTART_PAUSE_MS: Millis = 500
-
-/** A node that runs in this process. */
-export interface Node extends AsyncDisposable {
-  readonly name: NodeName
-  /** The address that others dial. With a store and without `tls`, it is the one for programs on this machine. */
-  readonly address: string
-  /** The address of its health and metrics; `undefined` without the option `http`. */
-  readonly httpAddress: string | undefined
-  /**
-   * Opens a session in this process. The cluster has the same calls as that of `connect()` in
-   * `@holdfast/client`.
-   */
-  connect(options?: LocalConnectOptions): Promise<Cluster>
-  /** The state of this node and of its cluster, as this node sees it. */
-  status(): Promise<NodeStatus>
-  /**
-   * Graceful shutdown: stops the callbacks of `connect`'s clusters as their `close` would, hands over all work, leaves the cluster, and then resolves. With `permanent` (default
-   * false) the node also gives up its vote; use that for a node that will not return. Leaving needs a quorum
-   * and may block indefinitely, so apply a timeout and then call `close`. Give that timeout as `withinMs`,
-   * and the node uses it to wait for programs that have yet to fail over.
-   */
-  leave(options?: { readonly permanent?: boolean; readonly withinMs?: number }): Promise<void>
-  /**
-   * Uses these certificates for new connections. Sessions and locks stay. Rejects with `NodeError` (`bad-options`),
-   * and then keeps the old ones.
-   */
-  renewTls(tls: NodeTls): Promise<void>
-  /**
-   * Reads `accessFile` now, instead of within a second. Rejects with `NodeError` (`bad-options`), and then keeps the old
-   * rights. Does nothing without that option.
-   */
-  reloadAccess(): Promise<void>
-  /** Stops this node at once, like a crash, but notifies its sessions. Idempotent. */
-  close(): Promise<void>
-  /** Resolves when the node has stopped permanently: after `leave`, `close` or a fatal error. */
-  readonly stopped: Promise<StartEnd>
-}
-
-/** The options of `node.connect`. */
-export interface LocalConnectOptions
-  extends Pick<
-    ClusterOptions,
-    'name' | 'reconnect' | 'onCallbackError' | 'detectDeadlocks' | 'trackWork'
-  > {
-  /**
-   * Limits how long this program may block its event loop, in ms, as in `connect()`. Refused unless `embed`
-   * runs the node in a worker thread. Default: no limit.
-   */
-  readonly mayBlockMs?: number
-}
-
-/** A node that can open the sessions of a cluster which its own `connect` has not made. */
-export interface LocalNode extends Node {
-  openPort(options?: LocalConnectOptions): Promise<SessionPort>
-}
 
 /** A node with the extra methods that the daemon and the worker thread need. */
 export interface DaemonNode extends LocalNode {

@@ -48,16 +48,11 @@ import { messageOf } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
 import { announceExit } from './announce-exit.ts'
 import { membershipOptions } from './membership-options.ts'
+import type { StartEnd } from './node.ts'
 import { reachOf } from './reach-member.ts'
 import type { IncarnationOptions } from './transport-setup.ts'
 
 const PAUSE_MS: Millis = 2
-
-/** Why a node stopped. `reason` is human-readable. */
-export interface StartEnd {
-  readonly why: 'left' | 'evicted' | 'halted' | 'closed'
-  readonly reason: string
-}
 
 interface Parts {
   readonly options: IncarnationOptions

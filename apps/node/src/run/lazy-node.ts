@@ -3,7 +3,7 @@
 import { plainOptions } from '@holdfast/primitives/internal'
 import { OF_NODE } from '../options/option-names.ts'
 import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
-import type { Node } from './create-node.ts'
+import type { Node } from './node.ts'
 
 /**
  * Starts a node. Resolves when it listens. The node may have to wait for others before it can grant. Rejects

@@ -14,6 +14,8 @@ test.each([
   ['timing maxClockDrift=1%', 'no number'],
   ['run --session-timeout 1m job true', 'above 10s'],
   ['run --session-timeout 1s job true', '--session-timeout 1000ms is below'],
+  ['run --grace 1h job true', 'above half of the lease'],
+  ['run --grace 2s --session-timeout 0 job true', 'give at most 1500ms'],
   ['agent --session-timeout 60', 'above 10s'],
   ['watch --once --interval 5', 'cannot be used with'],
   ['unlock job', 'Did you mean release?'],

@@ -31,7 +31,7 @@ test.concurrent('after SIGKILL for `run`, its lease is waited out', TIMEOUT, asy
 test.concurrent.each([
   ['no grace', [], false],
   ['a grace', ['--grace', '3s'], true],
-  ['a grace above the lease', ['--grace', '1h'], true],
+  ['the longest grace', ['--grace', '5s'], true],
 ])('cut off with %s, a job that does not end is killed', TIMEOUT, async (name, flags, isTidy) => {
   using tunnel = await Tunnel.open(cluster.addressOf('n1'))
   const onTerm = 'sleep 0.5; echo tidy'
@@ -65,6 +65,6 @@ test.concurrent('the revocation of its session waits for the job, too', TIMEOUT,
 })
 
 test.concurrent('a grace does not end a job whose lease is renewed', TIMEOUT, async () => {
-  const job = ['run', '--grace', '1h', 'healthy', 'sleep', '12']
+  const job = ['run', '--grace', '5s', 'healthy', 'sleep', '12']
   expect(await cluster.holdfast(job).ended).toMatchObject({ code: 0, stderr: '' })
 })

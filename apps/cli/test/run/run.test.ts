@@ -17,7 +17,6 @@ const rival = client.lockspace('default')
 const node = process.execPath
 
 const run = (...args: string[]): Running => cluster.holdfast(['run', ...args])
-const takeAway = (name: string) => holdfast('release', name, '--force', '--yes')
 /** A command that runs until it is ended. */
 const endless = ['sh', '-c', 'echo up; exec sleep 600']
 /** The same, with a line of the shell for SIGTERM. */
@@ -241,13 +240,6 @@ test.runIf(process.platform === 'linux')(
     expect((await cluster.spawn('sh', ['-c', line, node, command]).ended).code).toBe(3)
   },
 )
-
-test('a grace that is longer than any timer lets the command end by itself', async () => {
-  const running = run('--grace', '36000m', 'graceful', ...onTerm('sleep 0.3; echo tidy; exit'))
-  await pidSaid(running)
-  await takeAway('graceful')
-  expect(await running.ended).toMatchObject({ code: 76, stdout: expect.stringContaining('tidy') })
-})
 
 // The node must be back within five seconds, which a busy machine cannot do.
 onDemand.each(['SIGTERM', 'SIGKILL'] as const)(

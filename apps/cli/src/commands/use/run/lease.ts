@@ -4,10 +4,11 @@
  * Invariant: SIGKILL precedes the end of the lease. So the time between SIGTERM and SIGKILL is a part of the
  * lease: its last part when it is not renewed, and its remainder at a revocation.
  */
-import { type Lock, LockLostError } from '@holdfast/client'
-import { type Session, systemClock } from '@holdfast/client/internal'
+import { type Cluster, type Lock, LockLostError } from '@holdfast/client'
+import { leaseRangeOf, type Session, systemClock } from '@holdfast/client/internal'
 import { CLIENT_LIMITS } from '@holdfast/session'
 import type { ProcessTree } from '../../../processes/work.ts'
+import type { RunOptions } from './options.ts'
 
 /** The time to find and kill the processes, in ms. A short lease spares only `KILL_PART` of itself. */
 const KILL_MS = 250
@@ -35,6 +36,18 @@ export interface Ending {
   /** Resolves when the lock is lost, the processes were killed, and further waiting is useless. */
   readonly over: Promise<void>
   stop(): void
+}
+
+/** Why the lease cannot spare `--grace`, if it cannot: the other half is needed for renewals. */
+export async function graceRefusal(
+  cluster: Cluster,
+  { graceMs = 0, sessionTimeoutMs }: RunOptions,
+): Promise<string | undefined> {
+  const range = graceMs === 0 ? undefined : await leaseRangeOf(cluster)
+  if (range === undefined) return undefined
+  const leaseMs = Math.max(range.leastMs, sessionTimeoutMs ?? range.mostMs)
+  if (graceMs <= leaseMs / 2) return undefined
+  return `--grace ${graceMs}ms is above half of the lease of ${leaseMs} ms, within which the command must end: give at most ${Math.floor(leaseMs / 2)}ms`
 }
 
 export function endWithinLease(

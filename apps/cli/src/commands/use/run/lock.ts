@@ -19,6 +19,7 @@ import { EXIT, ExitError, usageError } from '../../../io/exit-code.ts'
 import type { Terminal } from '../../../io/terminal.ts'
 import { after, delay } from '../../../io/timer.ts'
 import { describeTrouble } from '../../../io/trouble.ts'
+import { graceRefusal } from './lease.ts'
 import type { RunOptions } from './options.ts'
 
 /** How long the command looks for a node by default, in ms. */
@@ -67,7 +68,7 @@ export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
   const { noWait, waitMs = noWait ? CONNECT_TIMEOUT_MS : undefined } = request.options
   const endsAt = performance.now() + (waitMs ?? Number.POSITIVE_INFINITY)
   for (let patienceMs = waitMs ?? CONNECT_TIMEOUT_MS; ; patienceMs = endsAt - performance.now()) {
-    const cluster = await connectWithNotice(request, patienceMs)
+    const cluster = await connectToLock(request, patienceMs)
     try {
       const lock = await acquire(cluster, request, endsAt)
       // A single-node cluster must persist the session, or a crash of the node would terminate the command.
@@ -86,7 +87,7 @@ async function claimJob(request: LockRequest, job: RunName): Promise<LockOfRun> 
   const { name, signal, options } = request
   const { space, waitMs = Number.POSITIVE_INFINITY } = options
   const [dueAt, endsAt] = [Date.now(), performance.now() + waitMs]
-  const cluster = await connectWithNotice(request, Math.min(waitMs, planRun(job, dueAt).claimMs))
+  const cluster = await connectToLock(request, Math.min(waitMs, planRun(job, dueAt).claimMs))
   const waiting = new AbortController()
   void reportTrouble(cluster, request, waiting.signal).catch(() => undefined)
   try {
@@ -120,6 +121,14 @@ async function whyNoJob(cluster: Cluster, error: unknown): Promise<unknown> {
 function isOutage(error: unknown): boolean {
   if (LockLostError.is(error)) return error.reason !== 'revoked'
   return ConnectError.is(error) || SessionClosedError.is(error)
+}
+
+async function connectToLock(request: LockRequest, patienceMs: number): Promise<Cluster> {
+  const cluster = await connectWithNotice(request, patienceMs)
+  const refusal = await graceRefusal(cluster, request.options)
+  if (refusal === undefined) return cluster
+  await cluster.close()
+  throw usageError(refusal)
 }
 
 async function connectWithNotice(

@@ -34,7 +34,7 @@ function prepare(cwd: string): void {
   }
   openssl('pkcs12 -export -in ann.pem -inkey ann.key -out ann.p12 -passout pass:w0rd')
   const settings = ['ssl = on', "ssl_cert_file = 'server.pem'", "ssl_ca_file = 'ca.pem'"]
-  settings.push('log_connections = on', 'logging_collector = on', "log_filename = 'all'")
+  settings.push('log_disconnections = on', 'logging_collector = on', "log_filename = 'all'")
   appendFileSync(join(cwd, 'postgresql.conf'), `${settings.join('\n')}\n`)
   const rules = [
     'host all admin all scram-sha-256',
@@ -64,14 +64,16 @@ describe.skipIf(!hasPrograms)(
       const [pass, from] = [holdClock(), readFileSync(at('log/all'), 'utf8').length]
       const log = () => readFileSync(at('log/all'), 'utf8').slice(from)
       const store = await checked(urlOf('bob', 'sslmode=no-verify'))
-      const logins = () => log().split('authorized: user=bob').length
-      const before = logins()
-      const renew = async () => {
-        pass(10)
+      const endsAfterRead = async () => {
         await store.read('shop', patient())
-        return logins()
+        return log().split(/disconnection: .* user=bob/).length
       }
-      await expect.poll(renew, { timeout: 20_000 }).toBeGreaterThan(before + 2)
+      // The clock stands until the old connection has ended: a login that seems 10 s old would be cut off.
+      for (let round = 0; round < 3; round++) {
+        const before = await endsAfterRead()
+        pass(10)
+        await expect.poll(endsAfterRead, { timeout: 20_000 }).toBeGreaterThan(before)
+      }
       expect(log().match(/.*(could not|incomplete|SSL error).*/g)).toBeNull()
     })
 

@@ -236,13 +236,13 @@ def test_a_child_waits_for_no_thread_of_its_parent(holder):
     assert os.waitpid(pid, 0)[1] == 0
 
 
-def test_only_the_thread_that_has_left_a_block_passes_a_later_check(holder):
+def test_no_thread_passes_a_check_after_the_block(holder):
     block, peer = holder
 
     def leave():
         block.lock.__exit__(None, None, None)
-        block.held.check()
-        for late in (block.held.back_up, lambda: block.held.unlock(value=b"a")):
+        held = block.held
+        for late in (held.check, held.back_up, lambda: held.unlock(value=b"a")):
             with pytest.raises(LockLost, match="is unlocked"):
                 late()
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import copy
 import functools
 import sys
-import threading
 import weakref
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, TypeVar, cast
@@ -225,9 +224,6 @@ class Block:
         if kind is GeneratorExit:
             return held._drop(_DROPPED)
         claim = held._claim
-        # Programs for the copied file may call `check` after the block.
-        if not held._is_async and not claim.is_given_up:
-            held._left_by = threading.current_thread()
         try:
             claim.loss()
         finally:

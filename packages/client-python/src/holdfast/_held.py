@@ -81,8 +81,6 @@ class Grant:
     _number = 0
     _space: str | bytes = "default"
     _token: int | None = None
-    #: The thread whose `with` block has unlocked.
-    _left_by: threading.Thread | None = None
     _uses_value = _is_async = _is_in_task = _is_recipe = False
     #: For deadlock detection: the id of the owning frame, and the thread that
     #: has taken the lock. The last is None once another thread or task may unlock it.
@@ -120,12 +118,13 @@ class Grant:
         self._token = token
 
     def check(self) -> None:
-        """Reads the clock, and raises `LockLost` unless the program may rely on the lock now.
-
-        The thread that has left the block learns only whether the lock was lost in it.
-        """
-        if self._left_by is not threading.current_thread() or self.lost.is_set():
-            self._check_now()
+        """Reads the clock, and raises `LockLost` unless the program may rely on the lock now."""
+        if self._taker is not threading.current_thread():
+            self.hand_over()
+        if self.lost.is_set() or self._claim.is_lost:
+            raise loss(self.name, self._claim.cause or {})
+        if self._claim.is_given_up:
+            raise LockLost(f"the lock {self.name!r} is unlocked")
 
     def hand_over(self) -> None:
         """Says that another thread or task will unlock, so that to wait for it is no deadlock."""
@@ -142,14 +141,6 @@ class Grant:
         if self._claim.connection is not None:
             self._owner, self._taker = owner, threading.current_thread()
             self._claim.connection.owners.setdefault(owner, {})[self] = None
-
-    def _check_now(self) -> None:
-        if self._taker is not threading.current_thread():
-            self.hand_over()
-        if self.lost.is_set() or self._claim.is_lost:
-            raise loss(self.name, self._claim.cause or {})
-        if self._claim.is_given_up:
-            raise LockLost(f"the lock {self.name!r} is unlocked")
 
     def _request(self, connection: Connection, body: str) -> Call:
         """Needs the guard."""
@@ -197,7 +188,7 @@ class Grant:
         return connection.call(body, apply)
 
     def _trusted_connection(self) -> Connection:
-        self._check_now()
+        self.check()
         if self._claim.connection is None:
             raise LockError(f"the lock {self.name!r} was never requested: use `lock`")
         if sys.is_finalizing():
@@ -238,7 +229,7 @@ class Grant:
             if call is None or call.fields is None:
                 connection.call(f'"kind":"cancel","lock":{self._number}')
             waiter.leave()
-        self._check_now()
+        self.check()
         if asks_again:
             left = timeout and max(0, float(timeout) - (now() - began))
             again = self._convert(aim, left, value, invalidate, receipt, waiter.reports_holds)
@@ -253,12 +244,12 @@ class Grant:
         check_seconds(timeout)
         call = self._trusted_connection().call('"kind":"back-up"')
         yield call, now() + timeout
-        self._check_now()
+        self.check()
         return call.fields is not None and call.fields.get("outcome") == "done"
 
     def _unlock(self, written: str) -> Steps[None]:
         if written:
-            self._check_now()
+            self.check()
         self._claim.loss()
         call = self._give_up(written)
         if call is not None:

@@ -31,5 +31,5 @@ far node --store etcd://10.9.0.1 >second.log &
 until grep -qs 'installs view .*,.*,' near.log; do sleep 1; done
 $HOLDFAST run one-lock -- sleep 2 2>alone.log
 $HOLDFAST status --json
-# The node of a program dies. Its lock must outlast two promises, at the other node of its machine.
-(far run other-lock -- sh -c "sleep 2; kill -9 $first; sleep 7")
+# The node of a program dies. Its lock must outlast the session timeout, at the other node of its machine.
+(far run other-lock -- sh -c "sleep 2; kill -9 $first; sleep 13")

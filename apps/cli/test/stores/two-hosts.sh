@@ -1,6 +1,8 @@
 # Runs in a network namespace of its own, and makes a second one. Starts etcd and three nodes, prints their status, and kills one of them.
 export XDG_RUNTIME_DIR="$PWD"
 mount -t tmpfs none /run
+# A node would find there that it was a member of an earlier run, and wait for that cluster.
+mount -t tmpfs none /dev/shm
 # These nodes must not replace the token of a real node on port 7400. So they get a temporary folder without the tokens.
 mkdir /run/outer
 mount --rbind /tmp /run/outer

@@ -5,7 +5,6 @@ import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { type Change, compareCheckouts, hasTarget, lineOfChange } from './compare-checkouts.ts'
-import { featureTable, measureFeatures } from './features.ts'
 import { interfaceTable, measureInterfaces } from './interfaces.ts'
 import { measureNames, nameTable } from './measure/names.ts'
 import { measureRanges, rangeTable } from './measure/ranges.ts'
@@ -43,9 +42,11 @@ const [what] = positionals
 if (what === 'ranges') print(measureRanges(forMs), rangeTable)
 else if (what === 'names') print(measureNames(forMs), nameTable)
 else if (what === 'tools') print(await measureTools(scale, positionals.slice(1)), toolTable)
-else if (what === 'features')
+else if (what === 'features') {
+  // An earlier checkout lacks some of these features, and `--beside` must still load there.
+  const { featureTable, measureFeatures } = await import('./features.ts')
   print(await measureFeatures(positionals.slice(1), { forMs, transport }), featureTable)
-else if (what === 'interfaces')
+} else if (what === 'interfaces')
   print(await measureInterfaces(forMs, positionals.slice(1)), interfaceTable)
 else if (what === 'stages') print(await measureStages(forMs), stageTable)
 else if (what === 'machine') print(await measureMachine(forMs), machineTable)

@@ -12,7 +12,8 @@ const SEGMENT_MAX = 32_768
  * A table in the old generation of the heap keeps all later tables and their deleted values, until
  * the next full garbage collection. This class ends that chain from time to time, by starting a new `Map`.
  *
- * A lookup in a large map tries one segment after another. For millions of entries, use `ShardedMap`.
+ * A lookup in a large map tries one segment after another. For millions of entries, use `ShardedMap`, which also
+ * says why an empty map is never asked.
  */
 export class BusyMap<Key, Value extends object> {
   #map = new Map<Key, Value>()
@@ -33,12 +34,13 @@ export class BusyMap<Key, Value extends object> {
 
   /** The value of this key. `undefined` when the map does not have the key. */
   get(key: Key): Value | undefined {
+    if (this.size === 0) return undefined
     return this.#map.get(key) ?? (this.#older && this.#olderWith(key))?.get(key)
   }
 
   /** True when the map has the key. */
   has(key: Key): boolean {
-    return this.#map.has(key) || (this.#older && this.#olderWith(key)) !== undefined
+    return this.get(key) !== undefined
   }
 
   #olderWith(key: Key): Map<Key, Value> | undefined {

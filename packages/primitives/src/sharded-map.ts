@@ -9,6 +9,8 @@ const RUN_BITS = 8
 /**
  * A map for millions of entries. A `Map` that grows or shrinks rehashes all its entries in one step. This one spreads
  * them over many small maps, and never moves an entry.
+ *
+ * An empty one is never asked, because V8 internalizes each new string that it looks up, at several times the cost of a lookup.
  */
 export class ShardedMap<Key extends string | number, Value> {
   /** The number of entries. Only the map changes it. */
@@ -18,12 +20,13 @@ export class ShardedMap<Key extends string | number, Value> {
 
   /** The value of this key. `undefined` when the map does not have the key. */
   get(key: Key): Value | undefined {
+    if (this.size === 0) return undefined
     return (this.#shards === undefined ? this.#first : this.#mapOf(key)).get(key)
   }
 
   /** True when the map has the key, whatever its value. */
   has(key: Key): boolean {
-    return this.#mapOf(key).has(key)
+    return this.size > 0 && this.#mapOf(key).has(key)
   }
 
   /** Adds an entry, or replaces the value of an existing one. */
@@ -37,6 +40,7 @@ export class ShardedMap<Key extends string | number, Value> {
 
   /** Returns false when there was no such entry. */
   delete(key: Key): boolean {
+    if (this.size === 0) return false
     if (!(this.#shards === undefined ? this.#first : this.#mapOf(key)).delete(key)) return false
     this.size -= 1
     if (this.size === this.#first.size && this.size < FIRST_MAX / 2) this.#shards = undefined

@@ -106,7 +106,7 @@ export class LockRecord implements LockHandle, LockListener {
 
   /** Frees the lock synchronously. Returns false when the caller has to send an unlock. */
   freeNow(): boolean {
-    if (this.#phase !== 'granted' || this.#unlocksPending > 0) return false
+    if (this.#phase !== 'granted' || this.#unlocksPending() > 0) return false
     if (this.#kept === undefined) {
       if (!this.home.freeNow(this.number)) return false
     } else {
@@ -132,7 +132,7 @@ export class LockRecord implements LockHandle, LockListener {
     return this.#extras
   }
 
-  get #unlocksPending(): number {
+  #unlocksPending(): number {
     return this.#extras?.unlocksPending ?? 0
   }
 
@@ -225,7 +225,7 @@ export class LockRecord implements LockHandle, LockListener {
 
   /** True while an unlock of this lock, or of a subtree that has it, waits for its answer. */
   get #isUnlocking(): boolean {
-    return this.#unlocksPending > 0 || this.#extras?.treeNode?.isUnlockingAbove === true
+    return this.#unlocksPending() > 0 || this.#extras?.treeNode?.isUnlockingAbove === true
   }
 
   get signal(): AbortSignal {
@@ -337,12 +337,12 @@ export class LockRecord implements LockHandle, LockListener {
     const call = withOwnValue(given)
     const givesUp = call.kind === 'unlock' && call.subtree !== 'below'
     if (givesUp && this.#extras?.treeNode !== undefined) this.#endUseBelow()
-    if (givesUp) this.#ensureExtras().unlocksPending = this.#unlocksPending + 1
+    if (givesUp) this.#ensureExtras().unlocksPending = this.#unlocksPending() + 1
     const goesDown = call.kind === 'convert' && this.#noteConversion(call)
     // A use in which the program converts, cancels or unlocks a kept lock is its last.
     if (call.kind !== 'request') this.#kept?.leave()
     const finish = (event: CompletionEvent): void => {
-      if (givesUp) this.#ensureExtras().unlocksPending = this.#unlocksPending - 1
+      if (givesUp) this.#ensureExtras().unlocksPending = this.#unlocksPending() - 1
       if (call.kind === 'convert')
         this.#extras?.conversions?.splice(this.#extras.conversions.indexOf(call), 1)
       this.#applyCompletion(call, event)
@@ -422,7 +422,7 @@ export class LockRecord implements LockHandle, LockListener {
 
   heardUnlocked(): void {
     // A program that unlocked this lock itself needs no notification.
-    this.#end(this.#unlocksPending > 0 ? 'unlocked' : 'freed-above')
+    this.#end(this.#unlocksPending() > 0 ? 'unlocked' : 'freed-above')
     // No listener can run any more. In a burst this record would keep them until a full collection.
     if (this.#extras?.controller?.signal.aborted === false) this.#extras.controller = undefined
     this.#extras?.notices?.clear()

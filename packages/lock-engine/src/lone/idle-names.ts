@@ -40,18 +40,18 @@ export class IdleNames {
    */
   retireIfSurplus(lone: LoneLock): void {
     const { view, limits } = this.#engine
-    const hasManyIdle = this.#idleCount > limits.portion
+    const hasManyIdle = this.#idleCount() > limits.portion
     const isIndexedHere = lone.common.entryAt === view.self && this.#engine.isOpen
     if (hasManyIdle && isIndexedHere) this.#retire(lone)
   }
 
-  get #idleCount(): number {
+  #idleCount(): number {
     const { names, holderHalves, masterHalves } = this.#own
     return names.size - this.#tables.holders.lone.count + holderHalves.size - masterHalves.size
   }
 
   deadline(): Instant | undefined {
-    const idle = this.#idleCount
+    const idle = this.#idleCount()
     if (idle === 0 || this.#isRetiring) return undefined
     const { capacity, limits } = this.#engine
     // The scan reads all names, so a few idle ones do not justify running it early.
@@ -69,7 +69,7 @@ export class IdleNames {
 
   *#retireIdle(): Generator<void, void> {
     const { capacity, limits } = this.#engine
-    const idleMs = capacity.hasTooManyIdle(this.#idleCount) ? 0 : limits.idleMs
+    const idleMs = capacity.hasTooManyIdle(this.#idleCount()) ? 0 : limits.idleMs
     for (const lone of this.#own.names) {
       const isDue = lone.session === 0 && this.#engine.now - lone.since >= idleMs
       if (isDue && !this.#own.isClosed(lone)) this.#retire(lone) // L6

@@ -166,9 +166,9 @@ export class Activity {
 
   /** Call when the node has retired a tree. Otherwise names that are used once would leak memory. */
   forget(root: ResourceKey): void {
-    const tree = this.#trees.get(root)
-    this.#trees.delete(root)
+    const tree = this.#trees.size > 0 ? this.#trees.get(root) : undefined
     if (tree === undefined) return
+    this.#trees.delete(root)
     this.#touched.delete(tree)
     this.#early.delete(tree)
   }

@@ -55,7 +55,7 @@ export class LedgerMirror implements LedgerObserver {
     lock.bits = isKept ? lock.bits | MIRRORED : lock.bits & ~MIRRORED
     this.#locks += Number(isKept) - Number(wasKept)
     this.#entries += 1
-    if (!this.#isEmpty) this.#log.addLock(number, isKept ? lock : undefined)
+    if (!this.#isEmpty()) this.#log.addLock(number, isKept ? lock : undefined)
   }
 
   onSent(open: OpenCall): void {
@@ -75,7 +75,7 @@ export class LedgerMirror implements LedgerObserver {
     this.#add({ kind: 'spaces', spaces: [...this.#ledger.spaces] })
   }
 
-  get #isEmpty(): boolean {
+  #isEmpty(): boolean {
     return this.#locks + this.#calls.size + this.#ledger.spaces.size === 0
   }
 
@@ -92,14 +92,14 @@ export class LedgerMirror implements LedgerObserver {
   /** Call this after each change, before the thread may read the log. */
   compact(): void {
     const { locks, calls } = this.#ledger
-    const isDue = this.#isEmpty || this.#entries > 2 * (locks.size + calls.size) + SLACK
+    const isDue = this.#isEmpty() || this.#entries > 2 * (locks.size + calls.size) + SLACK
     if (isDue && this.#entries > 0) this.rewrite()
   }
 
   rewrite(): void {
     this.#log.clear()
     this.#entries = 0
-    if (this.#isEmpty) return
+    if (this.#isEmpty()) return
     const { locks } = this.#ledger
     this.onSpaces()
     for (const number of locks.keys()) {

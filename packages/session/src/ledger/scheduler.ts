@@ -87,15 +87,15 @@ export class Scheduler {
     if (this.#budget <= 0) return false
     if (lane === 'throttled' || lane === 'ending') return lanes.of[lane].size === 0
     const isBehind = lanes.size > 0 && (lanes.needsSession || lanes.of.bound.size > 0) // U3
-    return (lane === 'bound' || (lane === 'new' && hasSession)) && !isBehind && this.#hasRoom
+    return (lane === 'bound' || (lane === 'new' && hasSession)) && !isBehind && this.#hasRoom()
   }
 
   /** The next call of the lanes, if it may begin now. */
   admit(hasSession: boolean): Pending | undefined {
-    return this.#budget > 0 ? this.lanes.take(hasSession, this.#hasRoom) : undefined
+    return this.#budget > 0 ? this.lanes.take(hasSession, this.#hasRoom()) : undefined
   }
 
-  get #hasRoom(): boolean {
+  #hasRoom(): boolean {
     // Only further admissions can empty a tree whose first call awaits its own.
     const isJammed = this.#crowded !== undefined && this.#crowded.first?.awaits !== 'admission'
     return this.#isCrowded === undefined || !(isJammed || this.#isCrowded())

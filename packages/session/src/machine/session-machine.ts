@@ -167,7 +167,7 @@ export class RoutedSession {
       return earliestOf(this.failover.deadline(), this.#releases.deadline())
     if (this.#openedAt === undefined) return undefined
     const { sessionTimeoutAt, until } = this.failover.conn.lease
-    const next = Math.min(sessionTimeoutAt, this.#pingDueAt)
+    const next = Math.min(sessionTimeoutAt, this.#pingDueAt())
     return earliestOf(
       this.ledger.heldCount > 0 ? Math.min(next, until) : next,
       this.failover.deadline(),
@@ -246,10 +246,10 @@ export class RoutedSession {
     const mayExpire = !this.failover.isBlocked // C8
     if (mayExpire && (isTooLate || now >= lease.sessionTimeoutAt))
       this.#stop(lease.expiryReason(now, pingInterval(opened.leaseMs, this.options.limits)))
-    else if (now >= this.#pingDueAt) this.#ping(now)
+    else if (now >= this.#pingDueAt()) this.#ping(now)
   }
 
-  get #pingDueAt(): Instant {
+  #pingDueAt(): Instant {
     const { end, lease } = this.failover.conn
     return end === undefined ? Math.min(this.#pingAt, lease.pingBy) : this.#pingAt
   }

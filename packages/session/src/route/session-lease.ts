@@ -154,7 +154,7 @@ export class SessionLease {
     const mayHurry = this.#pings.length === 0 && halfLeftMs >= PING_MS_MIN
     // A busy node renews late. At the usual interval only one more ping could show that before it is suspected.
     const lateUntil = Math.max(this.stalledAt ?? NEVER, this.#awaitedUntil)
-    const isLate = this.#pingSentAt >= this.#renewalDueAt && this.#pingSentAt < lateUntil
+    const isLate = this.#pingSentAt >= this.#renewalDueAt() && this.#pingSentAt < lateUntil
     const hurriedMs = Math.min(isLate ? usualMs / 3 : usualMs, halfLeftMs)
     return this.#pingSentAt + (mayHurry ? hurriedMs : usualMs)
   }
@@ -297,7 +297,8 @@ export class SessionLease {
     if (this.lastGrant === undefined || this.pingsWithoutRenewal === 0) return undefined
     // The pings of flow control come before a renewal is due, and prove nothing.
     return (
-      Math.max(this.#unrenewedSince, this.#renewalDueAt) + this.lastGrant.authorityMs * SUSPECT_PART
+      Math.max(this.#unrenewedSince, this.#renewalDueAt()) +
+      this.lastGrant.authorityMs * SUSPECT_PART
     )
   }
 
@@ -308,7 +309,7 @@ export class SessionLease {
     return this.#awaitedUntil
   }
 
-  get #renewalDueAt(): Instant {
+  #renewalDueAt(): Instant {
     return (this.lastGrant?.at ?? 0) + (this.lastGrant?.authorityMs ?? 0) * RENEWAL_PART
   }
 

@@ -50,6 +50,13 @@ export class ByteWriter {
     return frame
   }
 
+  /** Copies the frame instead of ending it. For a few bytes that is much cheaper than the view that `end` makes. */
+  copyTo(target: Uint8Array, offset: number): void {
+    const block = this.#block
+    for (let from = this.#start, to = offset; from < this.#at; from += 1, to += 1)
+      target[to] = block[from] as number
+  }
+
   /** Writes a number from 0 to 255. */
   byte(value: number): void {
     if (this.#at === this.#block.length) this.#moveToNextBlock(1)

@@ -109,21 +109,21 @@ export class ProgramMemory implements Omit<SharedMemory, 'publish' | 'readNews'>
       if (rare !== undefined) codec.write(writer, rare)
       if (resource.path !== undefined) codec.write(writer, resource.path)
     }
-    this.#append(writer.end())
+    this.#append()
   }
 
   add(record: MirrorRecord): void {
     writer.begin()
     writer.oneOf(KINDS, 'record')
     codec.write(writer, record)
-    this.#append(writer.end())
+    this.#append()
   }
 
-  #append(entry: Uint8Array): void {
+  #append(): void {
     if (!this.#isClaimed) return
-    const end = this.#length + entry.length
+    const end = this.#length + writer.length
     if (end > this.#log.length) this.#resize(Math.max(FIRST_BYTES, 2 * end))
-    this.#log.set(entry, this.#length)
+    writer.copyTo(this.#log, this.#length)
     this.#length = end
   }
 

@@ -1,4 +1,4 @@
-// Edits a text that several machines share. Each keeps it in memory, and saves it before another one gets it.
+// Edits a text that several machines share. Each keeps it in memory, and saves it at each change.
 //
 //     node file-cache.ts notes      (a shared folder; a line that you type is added, an empty one shows all)
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
@@ -26,9 +26,6 @@ const notes = lockedCache(cluster.lockspace('files'), folder, {
     writeFileSync(`${folder}/${token}.new`, text)
     renameSync(`${folder}/${token}.new`, `${folder}/${token}`)
     for (const old of versions().filter((version) => version < token)) rmSync(`${folder}/${old}`)
-  },
-  drop(_value, lost) {
-    if (lost) console.log('the lock was lost, and maybe the last changes')
   },
 })
 

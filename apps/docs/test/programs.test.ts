@@ -160,7 +160,7 @@ test('the line of the crontab works as it stands', async () => {
   expect([await machine.ended, readdirSync(cache)]).toEqual([0, ['new']])
 })
 
-test('file-cache.ts: all see one text, whoever stalled, was killed or stopped with changes', async () => {
+test('file-cache.ts: no line is lost, whoever stalls, is killed or stops', async () => {
   const notes = join(folder, 'notes')
   const [first, second] = [start('file-cache', [notes]), start('file-cache', [notes])]
   /** What a program shows after it has added a line. */
@@ -177,17 +177,16 @@ test('file-cache.ts: all see one text, whoever stalled, was killed or stopped wi
   expect(await show(first, 'three')).toEqual(['one', 'two', 'three'])
   first.kill('SIGSTOP')
   const text = await show(second, 'four')
-  expect(text).toEqual(['one', 'two', 'four'])
+  expect(text).toEqual(['one', 'two', 'three', 'four'])
   first.kill('SIGCONT')
   expect(await show(first, '')).toEqual(text)
-  expect(first.lines).toContain('the lock was lost, and maybe the last changes')
   await show(first, 'five')
   first.kill('SIGKILL')
-  expect(await show(second, '')).toEqual(text)
+  expect(await show(second, '')).toEqual([...text, 'five'])
   await show(second, 'six')
   second.kill('SIGTERM')
   expect(await second.ended).toBe('SIGTERM')
-  expect(await show(start('file-cache', [notes]), '')).toEqual([...text, 'six'])
+  expect(await show(start('file-cache', [notes]), '')).toEqual([...text, 'five', 'six'])
 })
 
 test('migrate.ts: what was half made is made again, and whoever comes later finds it made', async () => {

@@ -5,6 +5,8 @@
  *     nothing ──write: load─► EX ──another program writes: flush, drop────────► nothing
  *                             EX ──another program reads: flush───────────────► PR
  *
+ * Only with `writeBack` do those flushes have work. Otherwise each write flushes in its turn, or drops the value.
+ *
  * Invariant: each step runs with exclusive access to the local queue. So `load`, `flush` and `drop` overlap neither
  * each other nor a read or a write. A notice takes its place in that queue, so nobody starves.
  */
@@ -44,10 +46,15 @@ export interface CacheGrant<Token = bigint> {
 export interface CacheStore<Value> {
   /** Reads the value, which is an object that writes change in place. Its error goes to the call that needs the value. */
   load(grant: CacheGrant<bigint | undefined>): Value | PromiseLike<Value>
-  /** Stores the changes. After an error the cache keeps its lock, and tries again. */
+  /** Stores the changes. Its error goes to the write. With `writeBack` the cache keeps its lock, and tries again. */
   flush(value: Value, grant: CacheGrant): unknown
-  /** Runs when the cache forgets a value. `lost` is given if changes of it were not flushed. */
+  /** Runs when the cache forgets a value. With `writeBack`, `lost` is given if changes of it were not flushed. */
   drop?(value: Value, lost: LockLostError | undefined): unknown
+  /**
+   * Lets a write resolve before its flush, which waits until another program wants the lock or this one stops.
+   * Until then a kill or a lost lock loses the changes. Default false.
+   */
+  readonly writeBack?: boolean
 }
 
 /** One grant of the lock, and the value that was loaded under it. */
@@ -56,7 +63,7 @@ interface Entry<Value> {
   readonly record: LockRecord
   readonly signal: AbortSignal
   readonly value: Value
-  /** Present while the value is dirty. */
+  /** With `writeBack`, present while the value is dirty. */
   onClean?: (() => void) | undefined
   isStopping?: true
 }
@@ -106,6 +113,8 @@ export class CacheKeeper<Value> {
   /** Runs the function of a read or a write, within its use. */
   async run<Result>(use: Lock, body: (value: Value, lock: Lock) => Result): Promise<Result> {
     const entry = this.#entry as Entry<Value>
+    if (use.mode === 'EX' && !this.#store.writeBack)
+      return await this.#writeThrough(entry, use, body)
     if (use.mode === 'EX')
       entry.onClean ??= flushAtSignal(() => {
         entry.isStopping = true
@@ -116,6 +125,22 @@ export class CacheKeeper<Value> {
       return await body(entry.value, use)
     } finally {
       this.#countBodies(-1)
+    }
+  }
+
+  /** After a failure only the store knows the value. The next grant's token also fences off a flush that arrives late. */
+  async #writeThrough<Result>(
+    entry: Entry<Value>,
+    use: Lock,
+    body: (value: Value, lock: Lock) => Result,
+  ): Promise<Result> {
+    try {
+      const result = await body(entry.value, use)
+      await this.#save(entry)
+      return result
+    } catch (error) {
+      await this.#drop(entry)
+      throw error
     }
   }
 
@@ -237,15 +262,21 @@ export class CacheKeeper<Value> {
     else if (lock.mode === 'EX') await lock.convert('PR').catch(() => this.#drop(entry))
   }
 
-  /** Leaves the value dirty if the lock is lost, because the next holder may have loaded before the flush has ended. */
-  async #flush(entry: Entry<Value>): Promise<void> {
+  /** Rejects if the lock is lost, because the next holder may have loaded before the flush has ended. */
+  async #save(entry: Entry<Value>): Promise<void> {
     const { record, value, signal } = entry
+    const grant = { token: record.token as bigint, signal }
+    await this.#runStep(record, () => this.#store.flush(value, grant))
+    await record.home.untilPongsRead()
+    record.assertHeld()
+  }
+
+  /** Saves a dirty value. It stays dirty if the lock is lost. */
+  async #flush(entry: Entry<Value>): Promise<void> {
+    const { record } = entry
     if (!entry.onClean || record.lostError()) return
     try {
-      const grant = { token: record.token as bigint, signal }
-      await this.#runStep(record, () => this.#store.flush(value, grant))
-      await record.home.untilPongsRead()
-      record.assertHeld()
+      await this.#save(entry)
       this.#markClean(entry)
     } catch (error) {
       if (!record.lostError()) throw error

@@ -42,14 +42,42 @@ function cacheOf(program: Cluster, changes?: Partial<CacheStore<Counter>>): Lock
   })
 }
 
+const writeBack = true
 const get = ({ count }: Counter): number => count
 const add = (counter: Counter): number => ++counter.count
 const never = (): Promise<never> => new Promise(() => undefined)
 
-test('hits cost no message, also when they overlap', async () => {
+test('a write resolves when it is stored, so a lost lock costs nothing', async () => {
+  const cache = cacheOf(cluster)
+  expect([await cache.write(add), stored]).toEqual([1, 1])
+  await cluster.makeLost('s', 'counter')
+  expect(await cacheOf(other).read(get)).toBe(1)
+  await cache.flush()
+  expect(errors).toEqual([])
+})
+
+test.each(['flush', 'body'])('nobody sees a write whose %s has failed', async (which) => {
+  const failure = new Error('failed')
+  const fail = (): Promise<never> => Promise.reject(failure)
+  const cache = cacheOf(cluster, which === 'flush' ? { flush: fail } : {})
+  const writing = cache.write((counter) => add(counter) && which === 'body' && fail())
+  const reading = cache.read(get)
+  await expect(writing).rejects.toBe(failure)
+  expect([await reading, steps, errors]).toEqual([0, ['load', 'drop', 'load'], []])
+})
+
+test.each(['flush', 'body'])('a write rejects if the lock is lost in its %s', async (which) => {
+  const lose = () => cluster.makeLost('s', 'counter')
+  const cache = cacheOf(cluster, which === 'flush' ? { flush: lose } : {})
+  const writing = cache.write((counter) => add(counter) && which === 'body' && lose())
+  await expect(writing).rejects.toMatchObject({ code: 'lock-lost' })
+  expect([await cache.read(get), steps]).toEqual([0, ['load', 'drop', 'load']])
+})
+
+test.each([false, true])('hits cost no message (writeBack: %s)', async (writeBack) => {
   const node = createEngineNode()
   const program = await node.connect()
-  const cache = cacheOf(program)
+  const cache = cacheOf(program, { writeBack })
   const slowly = (body: typeof get) => (counter: Counter) => turn().then(() => body(counter))
   await cache.write(add)
   const before = node.messages
@@ -58,14 +86,15 @@ test('hits cost no message, also when they overlap', async () => {
   )
   expect((await Promise.all(calls)).at(-1)).toBe(51)
   await cache.flush()
-  expect([node.messages - before, stored, steps]).toEqual([0, 51, ['load', 'flush']])
+  const flushes = Array(writeBack ? 1 : 51).fill('flush')
+  expect([node.messages - before, stored, steps]).toEqual([0, 51, ['load', ...flushes]])
   await cache.release()
   expect(node.lockCount).toBe(0)
   await program.close()
 })
 
 test('a writer flushes for a reader and keeps its value, and drops it for a writer', async () => {
-  const [mine, theirs] = [cacheOf(cluster), cacheOf(other)]
+  const [mine, theirs] = [cacheOf(cluster, { writeBack }), cacheOf(other, { writeBack })]
   await mine.write(add)
   expect(await Promise.all([theirs.read(get), theirs.read(get)])).toEqual([1, 1])
   expect(await mine.read(get)).toBe(1)
@@ -75,19 +104,22 @@ test('a writer flushes for a reader and keeps its value, and drops it for a writ
   expect(await mine.read(get)).toBe(2)
 })
 
-test('programs that never pause lose no write, and starve nobody', async () => {
-  const caches = [cacheOf(cluster), cacheOf(other)]
-  const counts = [0, 0]
-  const loops = [0, 0, 1, 1].map(async (at) => {
-    while (Math.min(...counts) === 0 || steps.length < 20) {
-      await caches[at]?.write(add)
-      counts[at] = (counts[at] ?? 0) + 1
-      if ((counts[at] ?? 0) % 100 === 0) await turn()
-    }
-  })
-  await Promise.all(loops)
-  expect(await caches[0]?.read(get)).toBe((counts[0] ?? 0) + (counts[1] ?? 0))
-})
+test.each([false, true])(
+  'busy programs lose no write, and starve nobody (writeBack: %s)',
+  async (writeBack) => {
+    const caches = [cacheOf(cluster, { writeBack }), cacheOf(other, { writeBack })]
+    const counts = [0, 0]
+    const loops = [0, 0, 1, 1].map(async (at) => {
+      while (Math.min(...counts) === 0 || steps.length < 20) {
+        await caches[at]?.write(add)
+        counts[at] = (counts[at] ?? 0) + 1
+        if ((counts[at] ?? 0) % 100 === 0) await turn()
+      }
+    })
+    await Promise.all(loops)
+    expect(await caches[0]?.read(get)).toBe((counts[0] ?? 0) + (counts[1] ?? 0))
+  },
+)
 
 test('a call that does not wait makes an idle cache give way', async () => {
   const cache = cacheOf(cluster)
@@ -96,13 +128,13 @@ test('a call that does not wait makes an idle cache give way', async () => {
   await expect.poll(() => other.lockspace('s').tryAcquire('counter')).toBeDefined()
 })
 
-test('a failed flush keeps the lock, and is tried again', async () => {
+test('with writeBack, a failed flush keeps the lock, and is tried again', async () => {
   const full = new Error('disk full')
   const flush = vi.fn(({ count }: Counter) => {
     if (flush.mock.calls.length < 4) throw full
     stored = count
   })
-  const cache = cacheOf(cluster, { flush })
+  const cache = cacheOf(cluster, { flush, writeBack })
   const token = await cache.write((counter, lock) => add(counter) && lock.token)
   await expect(cache.flush()).rejects.toBe(full)
   expect(await cacheOf(other).read(get)).toBe(1)
@@ -112,7 +144,7 @@ test('a failed flush keeps the lock, and is tried again', async () => {
 
 test('behind a flush that hangs, calls time out here and elsewhere', async () => {
   const flush: CacheStore<Counter>['flush'] = (_, { signal }) => delay(60_000, 0, { signal })
-  const cache = cacheOf(cluster, { flush })
+  const cache = cacheOf(cluster, { flush, writeBack })
   await cache.write(add)
   const theirs = cacheOf(other)
   const reads = [theirs.read({ timeoutMs: 150 }, get), theirs.read({ timeoutMs: 30 }, get)]
@@ -132,8 +164,8 @@ test('a failed load leaves no lock, and the next call loads again', async () => 
   expect(await cache.read(get)).toBe(3)
 })
 
-test('changes that are lost with the lock are reported, and not flushed', async () => {
-  const cache = cacheOf(cluster)
+test('with writeBack, changes that are lost with the lock are reported', async () => {
+  const cache = cacheOf(cluster, { writeBack })
   await cache.write(add)
   await cluster.makeLost('s', 'counter')
   expect(await cache.read(get)).toBe(0)
@@ -144,13 +176,13 @@ test('changes that are lost with the lock are reported, and not flushed', async 
 })
 
 test.each([undefined, { drainMs: 60_000 }])('close(%o) flushes', async (options) => {
-  await cacheOf(other).write(add)
+  await cacheOf(other, { writeBack }).write(add)
   await other.close(options)
   expect(steps).toEqual(['other load', 'other flush', 'other drop'])
 })
 
-test('a close that a write awaits flushes after it', async () => {
-  const cache = cacheOf(other)
+test.each([false, true])('a write may await close (writeBack: %s)', async (writeBack) => {
+  const cache = cacheOf(other, { writeBack })
   await cache.write(add)
   await cache.write(async (counter) => {
     await other.close()
@@ -160,7 +192,7 @@ test('a close that a write awaits flushes after it', async () => {
 })
 
 test('a close gives up on a flush that keeps failing', { tags: ['slow'] }, async () => {
-  await cacheOf(cluster, { flush: () => Promise.reject('no') }).write(add)
+  await cacheOf(cluster, { flush: () => Promise.reject('no'), writeBack }).write(add)
   await cluster.close()
   expect(errors.at(-1)).toMatchObject({ message: expect.stringContaining('keeps failing') })
 })
@@ -199,6 +231,7 @@ test("a lockspace's timeout limits each call, and its maxHoldMs not the idle loc
 test('refuses what it cannot use', async () => {
   expect(() => cacheOf(cluster, { flush: undefined as never })).toThrow('flush must be a function')
   expect(() => cacheOf(cluster, { onDrop: get } as never)).toThrow('no option `onDrop`')
+  expect(() => cacheOf(cluster, { writeBack: 'no' as never })).toThrow('writeBack must be')
   expect(() => lockedCache(cluster.lockspace('s'), 7 as never, {} as never)).toThrow('a name is')
   await expect(cacheOf(cluster).read({ maxHoldMs: 1 } as never, get)).rejects.toThrow('maxHoldMs')
 })

@@ -299,6 +299,14 @@ const bugs: readonly Bug[] = [
     schedule: 'locked-caches',
   },
   {
+    name: 'write-hides-failed-flush',
+    file: 'packages/client/src/recipes/cache-keeper.ts',
+    find: 'await this.#save(entry)\n      return result',
+    replace: 'await this.#save(entry).catch(() => this.#drop(entry))\n      return result',
+    note: 'a write resolves although its flush has failed',
+    schedule: 'locked-caches',
+  },
+  {
     name: 'cache-gives-up-at-failure',
     file: 'packages/client/src/recipes/cache-keeper.ts',
     find: 'if (!entry.onClean || record.lostError()) break',

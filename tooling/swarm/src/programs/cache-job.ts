@@ -1,5 +1,5 @@
 /**
- * Programs share caches over a store that is slow, and sometimes fails.
+ * Programs share caches over a store that is slow, and sometimes fails. Half of the caches have `writeBack`.
  *
  * For the checker, a value in memory is a lock: EX while it is dirty, and otherwise PR. So a grant before a flush or
  * a drop is a conflict, and so is a `close` that ends the session under a dirty value.
@@ -16,6 +16,7 @@ interface Stored {
   version: string
   /** Each load fences off the flushes of all earlier ones. */
   loads: number
+  readonly flushed: Set<string>
 }
 
 interface Value {
@@ -23,6 +24,9 @@ interface Value {
   isDirty: boolean
   readonly load: number
   readonly signal: AbortSignal
+  readonly writeBack: boolean
+  /** Stays true after a flush that has failed. */
+  isFlushBegun?: boolean
   entry?: Entry
 }
 
@@ -39,6 +43,7 @@ function check(isTrue: boolean, { process }: JobContext, what: string): void {
 
 function storeOf(context: JobContext, stored: Stored): CacheStore<Value> {
   const { checker, random } = context
+  const writeBack = random.chance(1, 2)
   let failures = 0
   const access = async (): Promise<void> => {
     await delay(drawHoldMs(random) / 10)
@@ -46,22 +51,33 @@ function storeOf(context: JobContext, stored: Stored): CacheStore<Value> {
     if (failures > 0) throw ABORT_REASON
   }
   return {
+    writeBack,
     async load({ signal }) {
       stored.loads += 1
-      const value = { version: stored.version, isDirty: false, load: stored.loads, signal }
+      const value = {
+        version: stored.version,
+        isDirty: false,
+        load: stored.loads,
+        signal,
+        writeBack,
+      }
       await access()
       return value
     },
     async flush(value, { token }) {
       check(token !== undefined && token === value.entry?.lock.token, context, 'has a wrong token')
+      value.isFlushBegun = true
       await access()
       if (value.load !== stored.loads) throw ABORT_REASON
       stored.version = value.version
-      value.isDirty = false
+      stored.flushed.add(value.version)
+      Object.assign(value, { isDirty: false, isFlushBegun: false })
     },
-    drop({ isDirty, signal, entry }, lost) {
-      check(!isDirty || signal.aborted, context, 'dropped changes under a held lock')
-      check(!isDirty || lost !== undefined, context, 'lost changes in silence')
+    drop({ isDirty, isFlushBegun = false, signal, entry }, lost) {
+      const mayDrop = signal.aborted || (!writeBack && isFlushBegun)
+      check(!isDirty || mayDrop, context, 'dropped changes under a held lock')
+      // Otherwise the write must reject, which its job checks.
+      if (writeBack) check(!isDirty || lost !== undefined, context, 'lost changes in silence')
       if (entry) checker.leave(entry)
     },
   }
@@ -95,7 +111,9 @@ type Use = Pick<Held, 'token' | 'held'>
 export const cacheUser: Job = async (context) => {
   const { cluster, checker, process, random } = context
   const name = random.pick(['a', 'b'])
-  const all = stores.get(checker) ?? new DefaultMap(() => ({ version: '', loads: 0 }))
+  const all =
+    stores.get(checker) ??
+    new DefaultMap((): Stored => ({ version: '', loads: 0, flushed: new Set() }))
   const own = caches.get(cluster) ?? new Map<string, LockedCache<Value>>()
   const cache =
     own.get(name) ?? lockedCache(cluster.lockspace('caches'), name, storeOf(context, all.of(name)))
@@ -103,14 +121,16 @@ export const cacheUser: Job = async (context) => {
   caches.set(cluster, own.set(name, cache))
   const way = random.pick(['read', 'read', 'write'] as const)
   const { noQueue, ...limits } = drawLimit(random)
-  await cache[way](limits, async (value, use) => {
-    const isFresh = value.isDirty || value.version === all.of(name).version
+  const promised = await cache[way](limits, async (value, use) => {
+    const isFresh = value.isDirty ? value.writeBack : value.version === all.of(name).version
     check(use.held && isFresh, context, `is stale: it has ${value.version}`)
     if (way === 'write')
       Object.assign(value, { version: checker.newOwner(process.program), isDirty: true })
     if (value.entry) checker.granted(value.entry)
     value.entry ??= enter(context, `caches/${name}`, value, use)
     await delay(drawHoldMs(random) / 10)
+    return way === 'write' && !value.writeBack ? value.version : undefined
   })
+  if (promised) check(all.of(name).flushed.has(promised), context, 'confirmed an unstored write')
   if (noQueue) await cache[random.pick(['flush', 'release'] as const)]()
 }

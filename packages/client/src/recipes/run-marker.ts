@@ -1,9 +1,9 @@
 /**
  * The marker of a run: a reservation on `nightly/ran`, whose range names the run (`run-plan.ts`). It blocks only calls
- * for that range. The markers of periods and ticks live long, so each run compacts the older ones of its series.
+ * for that range. The markers of periods and times live long, so each run compacts the older ones of its series.
+ * The ranges of names are scattered, so those markers cannot merge.
  *
  * Invariant: once the job has begun, its time stays covered until the marker's expiry, or until an operator removes it.
- * Only a tick that is no time is forgotten earlier, after `KEPT` newer ones.
  */
 
 import { delay } from '@holdfast/transport/timers'
@@ -20,7 +20,7 @@ import { derivedName } from './derived-name.ts'
 import type { RunPlan } from './run-plan.ts'
 
 /** How many of the newest markers stay as they are. The runs between them can still be made up for. */
-const KEPT = { period: 2, tick: 100, name: 100 } as const
+const KEPT = { period: 2, tick: 100 } as const
 /** So many older markers are worth the writes of a compaction. */
 const SURPLUS_MIN = 4
 /** How long a job waits for a compaction, and how long that may go on in the background, in ms. */
@@ -74,7 +74,7 @@ export class RunMarker {
   /** Keeps the markers of the job few. It never fails, because the next run tries again. */
   async compact(job: Lock): Promise<void> {
     const { series } = this.#plan
-    if (series === undefined) return
+    if (series === undefined || series.kind === 'name') return
     const compacting = this.#compact(job, series.kind).catch(() => undefined)
     await Promise.race([compacting, delay(COMPACTION.waitMs, undefined, { ref: false })])
   }
@@ -91,14 +91,12 @@ export class RunMarker {
       .sort((a, b) => (a.label < b.label ? -1 : 1))
       .slice(0, -KEPT[kind])
     if (older.length < SURPLUS_MIN) return
-    if (kind !== 'name') {
-      const start = Math.min(...older.map(({ range }) => Number(range.start)))
-      const end = Math.max(...older.map(({ range }) => Number(range.end)))
-      const range = { start: BigInt(start), end: BigInt(end) }
-      const plan = { ...this.#plan, range, series: { kind, at: start } }
-      const limits = deadline({ timeoutMs: COMPACTION.timeoutMs })
-      await new RunMarker(this.#lockspace, this.#job, plan).set(job, limits)
-    }
+    const start = Math.min(...older.map(({ range }) => Number(range.start)))
+    const end = Math.max(...older.map(({ range }) => Number(range.end)))
+    const range = { start: BigInt(start), end: BigInt(end) }
+    const plan = { ...this.#plan, range, series: { kind, at: start } }
+    const limits = deadline({ timeoutMs: COMPACTION.timeoutMs })
+    await new RunMarker(this.#lockspace, this.#job, plan).set(job, limits)
     await Promise.all(older.map(({ label }) => unreserve(home, resource.space, idIn(label))))
   }
 

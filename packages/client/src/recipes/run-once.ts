@@ -34,7 +34,8 @@ export interface RunOnceOptions {
   readonly everyMs?: number
   /**
    * The job runs once for each tick: the planned time of the run, or its name, such as `2027-01`. All machines must
-   * give the same. A time is a `Date`, its number, or its ISO text with a zone.
+   * give the same. A time is a `Date`, its number, or its ISO text with a zone. Each name takes room in the cluster for
+   * 400 days, so give a job that runs more than daily its time.
    */
   readonly tick?: Tick
   /** For a job without a schedule: no other run starts within this time, in ms. With 0 only while the job runs. */

@@ -99,13 +99,12 @@ describe.each([false, true])('with takeOver %s', (takeOver) => {
   })
 
   test.each([
-    ['times', (at) => MIDNIGHT + at * 5_000, 0],
-    ['names', (at) => `run-${at}`, 55],
-  ])('the markers of ticks that are %s stay few', async (_, tickOf, remembered) => {
+    ['times', (at) => MIDNIGHT + at * 5_000, 104],
+    ['names', (at) => `run-${at}`, 150],
+  ])('a second pass repeats no ticks that are %s', async (_, tickOf, markersMax) => {
     for (let at = 0; at < 150; at += 1) expect(await run(one, { tick: tickOf(at) })).toBe(true)
-    expect((await names()).length).toBeLessThanOrEqual(104)
-    for (let at = remembered; at < 150; at += 1)
-      expect(await run(other, { tick: tickOf(at) })).toBe(false)
+    expect((await names()).length).toBeLessThanOrEqual(markersMax)
+    for (let at = 0; at < 150; at += 1) expect(await run(other, { tick: tickOf(at) })).toBe(false)
   })
 })
 

@@ -96,8 +96,8 @@ const bugs: readonly Bug[] = [
   {
     name: 'compaction-forgets-periods',
     file: 'packages/client/src/recipes/run-marker.ts',
-    find: "if (kind !== 'name')",
-    replace: 'if (false)',
+    find: 'await new RunMarker(this.#lockspace, this.#job, plan).set(job, limits)',
+    replace: '',
     note: 'a machine whose clock is some periods late repeats a job',
     schedule: 'tickets-in-upgrades',
   },

@@ -207,10 +207,9 @@ describe.skipIf(!hasPrograms)(
       expect(sockets()).toEqual([])
     })
 
-    test('channel_binding=require without TLS gets a warning', async () => {
-      const warnings = watchWarnings()
-      await checked(urlOf('admin', 'channel_binding=require'))
-      expect(warnings()).toEqual([expect.stringContaining('is not met')])
+    test('channel_binding=require without TLS is refused', async () => {
+      const connectionString = urlOf('admin', 'channel_binding=require')
+      expect(await refusalOf(checked(connectionString))).toContain('add sslmode=verify-full')
     })
 
     test('a hook that fails is a refusal', async () => {
@@ -272,4 +271,22 @@ test.each([
 test.skipIf(process.platform === 'win32')('a file without an end is refused', async () => {
   const url = 'postgres://127.0.0.1:9/shop?sslrootcert=/dev/zero'
   expect(await refusalOf(checked(url))).toContain('it is larger than 1 MiB')
+})
+
+test('with channel_binding=require, a server without TLS gets no password', async () => {
+  const asksForCleartext = Buffer.from('520000000800000003', 'hex')
+  const heard = Promise.withResolvers<string>()
+  const server = createServer((socket) => {
+    let text = ''
+    socket.once('data', () => socket.write(asksForCleartext))
+    socket.on('data', (bytes) => {
+      text += bytes
+      if (text.includes('w0rd')) socket.destroy()
+    })
+    socket.on('error', () => undefined).on('close', () => heard.resolve(text))
+  })
+  const url = `postgres://ann:w0rd@127.0.0.1:${await listen(server)}/shop?channel_binding=require`
+  const refusal = checked(url).catch(String)
+  expect(await heard.promise).not.toContain('w0rd')
+  expect(await refusal).toMatch(/^StoreSetupError.*channel_binding/)
 })

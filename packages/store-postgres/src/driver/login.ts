@@ -76,12 +76,11 @@ export function probeServer(socket: Socket, { endpoint }: Settings): Promise<unk
 
 export async function logIn({ client, socket }: Link, settings: Settings): Promise<void> {
   await new Promise((resolve, reject) => {
+    // This listener runs before the driver's, so a refused server gets no password.
     socket.once('data', (bytes: Buffer) => {
-      const answer = bytes.toString('latin1', 0, 2)
-      if (settings.needsBinding && answer.startsWith('R'))
-        settings.warn('channel_binding=require is not met without TLS: add sslmode=verify-full')
-      if (FIRST_ANSWER.test(answer)) return
-      reject(new StoreSetupError('the server is no PostgreSQL: check the host and the port'))
+      const error = firstAnswerError(bytes.toString('latin1', 0, 2), settings)
+      if (error === undefined) return
+      reject(new StoreSetupError(error))
       socket.destroy()
     })
     client.connect().then(resolve, reject)
@@ -93,6 +92,14 @@ export async function logIn({ client, socket }: Link, settings: Settings): Promi
     const message = `onConnect, verify or a connect listener of the pool fails (${cause}): fix it`
     throw new StoreSetupError(message, { cause })
   })
+}
+
+function firstAnswerError(answer: string, { needsBinding }: Settings): string | undefined {
+  if (!FIRST_ANSWER.test(answer)) return 'the server is no PostgreSQL: check the host and the port'
+  // With TLS the login begins only after the handshake.
+  if (needsBinding && /^[Rv]|^N\0/.test(answer))
+    return 'channel_binding=require needs TLS: add sslmode=verify-full'
+  return undefined
 }
 
 async function runHooks(client: Client, { pool }: Settings): Promise<void> {

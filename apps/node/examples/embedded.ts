@@ -1,6 +1,6 @@
 import { createNode } from 'holdfast/node'
 
-// A cluster of one, in this process and in memory only. Give it `peers` and a `peerToken`, and the
+// A cluster of one, in this process and in memory only. Give it a `store`, and the
 // same lines run in a cluster of many.
 await using node = await createNode({ name: 'n1', listen: { port: 0 } })
 await using cluster = await node.connect()

@@ -49,10 +49,7 @@ export interface JoinOptions extends StoreOptions {
   readonly peerToken?: string
   /** Certificates. Without a store they are needed beyond loopback. */
   readonly tls?: TlsSettings
-  /**
-   * Without a store: the directory for this process's voter record. Default: none, so a restart counts as a
-   * lost disk.
-   */
+  /** The directory for this process's voter record. Required with `peers`, except with `quickStart`. */
   readonly dataDir?: string
   /** The timing of a new cluster. Default `default`. */
   readonly timing?: keyof typeof TIMINGS
@@ -162,6 +159,10 @@ function conflicts(options: JoinOptions): readonly string[] {
       .map((key) => `${key}: leave it out with a custom transport`),
     ...(peers !== undefined && (transport ?? options.listen?.port) === undefined
       ? ['listen.port is missing']
+      : []),
+    // Voters that forget their votes could bootstrap a second cluster.
+    ...(peers !== undefined && options.dataDir === undefined && options.quickStart !== true
+      ? ['dataDir is missing: give each voter its own directory, or use a store']
       : []),
     ...(aloneMs > outageMs ? [`aloneMs must not exceed outageMs, which is ${outageMs}`] : []),
   ]

@@ -170,6 +170,10 @@ test('a voter without peers and with an empty directory starts no cluster', asyn
 test.each([
   [{}, 'either store or peers'],
   [{ peers: [] }, 'name is missing; peerToken is missing; listen.port is missing'],
+  [
+    { peers: [], name: 'a', listen: { port: 0 }, peerToken: 'the-token-of-this-test' },
+    /^dataDir is missing/,
+  ],
   [{ store: 'postgres://ann:secret@db' }, /^(?!.*secret).*a store such as/],
   [{ store: sqlite('unused'), exclusiveName: true }, 'name is missing'],
   [{ store: sqlite('unused'), outageMs: 5 }, 'outageMs'],

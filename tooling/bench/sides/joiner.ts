@@ -10,4 +10,5 @@ await createNode({
   peerToken: PEER_TOKEN,
   peers: [{ node: 'host', address }],
   join: true,
+  quickStart: true,
 })

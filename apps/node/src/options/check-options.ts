@@ -12,6 +12,11 @@ export function timingOf({ timing }: NodeOptions): MembershipTiming | undefined 
   return typeof timing === 'string' ? TIMINGS[timing] : timing
 }
 
+/** True when other nodes can join this one. A custom transport may authenticate them itself. */
+export function admitsPeers({ peerToken, sparePeerToken, transport }: NodeOptions): boolean {
+  return (peerToken ?? sparePeerToken ?? transport) !== undefined
+}
+
 /** Throws one `NodeError` listing all validation errors, so that the caller can fix them together. */
 export function checkOptions(options: NodeOptions): void {
   const wrong = validationErrors(optionsSchema, options, 'createNode')
@@ -129,7 +134,16 @@ function peerErrors(options: NodeOptions): readonly string[] {
   if (options.witness === true && options.votes === 0) {
     errors.push('witness: it needs a vote, so votes cannot be 0')
   }
-  return [...errors, ...tokenErrors(options)]
+  return [...errors, ...tokenErrors(options), ...storelessErrors(options)]
+}
+
+/** Setups without a store that would lose data, or run two clusters. Tests may have them. */
+function storelessErrors(options: NodeOptions): readonly string[] {
+  const { store, quickStart, dataDir, votes } = options
+  if (store !== undefined || quickStart === true) return []
+  if (admitsPeers(options) && votes !== 0 && dataDir === undefined)
+    return ['dataDir is missing: give each voter its own directory, or use a store']
+  return []
 }
 
 function tokenErrors(options: NodeOptions): readonly string[] {

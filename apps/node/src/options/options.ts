@@ -37,8 +37,8 @@ export interface NodeEntryOptions {
    * Bootstraps a new cluster after half a second instead of 11 s. For tests and development. The 11 s let all
    * leases expire from an earlier cluster whose data directories were lost. With `quickStart`, a stalled node
    * or partitioned client of that cluster may still hold a lock that the new cluster grants. A node with
-   * existing data never waits. With `quickStart` a node without `peers` needs no `holdfast init` either.
-   * Default false.
+   * existing data never waits. With `quickStart` a node without `peers` needs no `holdfast init` either, and
+   * a voter needs no `dataDir`. Default false.
    */
   readonly quickStart?: boolean
   /**
@@ -140,7 +140,8 @@ export interface NodeOptions extends NodeEntryOptions, NodeStoreOptions, NodeCre
   /** The other nodes. Default: none, for a single-node cluster. */
   readonly peers?: readonly NodePeer[]
   /**
-   * The data directory, exclusive to this node. Default: none, in which case a restart counts as a lost disk.
+   * The data directory, exclusive to this node. A voter that others can join needs one, except with `quickStart`.
+   * Default: none, so a single node forgets its tickets, markers and persistent locks when it stops.
    */
   readonly dataDir?: string
   /** Resource limits and timeouts. Each has a default. */

@@ -10,7 +10,7 @@ import { ORDERED_PROMISE_MAX, TIMING_DEFAULT } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
 import { loopbackMarksKeptMs } from '@holdfast/transport-ws/internal'
 import { canWriteRestartFiles, wasAlive } from '../host/restart-file.ts'
-import { timingOf } from '../options/check-options.ts'
+import { admitsPeers, timingOf } from '../options/check-options.ts'
 import type { NodeOptions } from '../options/options.ts'
 
 /**
@@ -31,11 +31,6 @@ export async function bootstrapDelayMs(options: NodeOptions): Promise<Millis> {
   const { heartbeatMs, promiseMs, rho } = timingOf(options) ?? TIMING_DEFAULT
   if (quickStart) return Math.max(2 * PEER_LIMITS.redialMs, heartbeatMs)
   return (Math.max(promiseMs, ORDERED_PROMISE_MAX) * (1 + rho)) / (1 - rho)
-}
-
-/** True when other nodes can join this one. A custom transport may authenticate them itself. */
-export function admitsPeers({ peerToken, sparePeerToken, transport }: NodeOptions): boolean {
-  return (peerToken ?? sparePeerToken ?? transport) !== undefined
 }
 
 /**

@@ -4,9 +4,8 @@ import { foundingTime } from '@holdfast/driver/internal'
 import type { MembershipOptions, StoreOptions } from '@holdfast/membership'
 import { createRandom, type Incarnation, type Millis } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
-import { timingOf } from '../options/check-options.ts'
+import { admitsPeers, timingOf } from '../options/check-options.ts'
 import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
-import { admitsPeers } from './bootstrap-delay.ts'
 
 /** What the daemon and `embed` assume where `createNode` does not. Unlike an option, it cannot conflict with a cluster. */
 export type DaemonDefaults = Pick<MembershipOptions, 'defaultSessionTimeoutMs'>

@@ -78,6 +78,7 @@ test.concurrent('with timing `wan`, nodes gather and take one back over round tr
 })
 
 test.concurrent('the first node of a grown cluster joins it again after a restart without a disk', async (context) => {
+  const dataDir = await folderOfTest(context)
   const start = await threePlaces(context)
   const n1 = await start('n1', { peers: [] })
   const n2 = await start('n2', { join: true, peers: ['n1'] })
@@ -87,7 +88,7 @@ test.concurrent('the first node of a grown cluster joins it again after a restar
     await until(async () => (await node.status()).members.every(({ votes }) => votes === 1))
   }
   // With `quickStart` a busy machine may end the listening before the others have dialed.
-  const back = await start('n1', { peers: [], quickStart: false })
+  const back = await start('n1', { peers: [], quickStart: false, dataDir })
   const seen = new Set<string>()
   await until(async () => seen.add(await membersAt(back)).has(everybody))
   expect([...seen]).not.toContain('n1')
@@ -119,7 +120,31 @@ test.concurrent('nodes without folders serve again after they were killed and st
   expect(await tokenAfterStarts()).toBeGreaterThan(before)
 })
 
-test.concurrent('a new cluster grants no lock that a client of its hung predecessor still trusts', async () => {
+test.concurrent('voters without folders get one in turn, and keep their locks and tickets', async (context) => {
+  const [folder, start] = [await folderOfTest(context), await threePlaces(context)]
+  const withFolder = (name: string) =>
+    start(name, { dataDir: join(folder, name), quickStart: false })
+  const nodes = await Promise.all(names.map((name) => start(name)))
+  await gathered(nodes)
+  const addresses = nodes.map(({ address }) => address)
+  await using client = await connect(addresses, { token: clientToken })
+  const lock = await client.lockspace('a').acquire('held')
+  const ticket = await handOver(await client.lockspace('a').acquire('given'), {
+    withinMs: 30 * 86_400_000,
+  })
+  for (const [at, name] of names.entries()) {
+    await nodes[at].leave()
+    nodes[at] = await withFolder(name)
+    await until(async () => (await nodes[at].status()).votes?.spare === true)
+    await gathered(nodes)
+  }
+  expect(lock.held).toBe(true)
+  await Promise.all(nodes.map((node) => node.close()))
+  await using session = await (await Promise.all(names.map(withFolder)))[0].connect()
+  expect((await redeem(session.lockspace('a'), ticket)).held).toBe(true)
+})
+
+test.concurrent('a new cluster grants no lock that a client of its hung predecessor still trusts', async (context) => {
   const options = { name: 'n1', listen: { port: 0 }, peerToken, clientToken }
   // An order may have given the predecessor this timing. The options of its successor do not tell.
   const earlier = { ...options, timing: 'wan', quickStart: true } as const
@@ -127,7 +152,7 @@ test.concurrent('a new cluster grants no lock that a client of its hung predeces
   await using client = await connect(predecessor.address, { token: clientToken })
   const first = await client.lockspace('a').acquire('b')
   predecessor.freeze()
-  await using successor = await createNode(options)
+  await using successor = await createNode({ ...options, dataDir: await folderOfTest(context) })
   await using session = await successor.connect()
   await session.order('init')
   await using second = await session.lockspace('a').acquire('b')

@@ -6,6 +6,7 @@ import { UNNOTICED_MS_MAX } from '@holdfast/driver'
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createNode, type Node, NodeError, type NodeOptions } from '../../src/index.ts'
+import { deadEnd } from '../support/dead-end.ts'
 import { folderOfTest } from '../support/folder.ts'
 
 const running: Node[] = []
@@ -160,6 +161,16 @@ describe('a node', () => {
   ] as const)('refuses %s', async (_, options) => {
     const error = await startAlone(options).catch((reason: unknown) => reason)
     expect(NodeError.is(error) && error.code).toBe('bad-options')
+  })
+
+  test('refuses a voter without a data directory, and no other node', async () => {
+    const peerToken = 'a-token-for-the-nodes'
+    const peers = [{ node: 'n2', address: deadEnd }]
+    for (const voter of [{}, { peers }, { peers, join: true }, { peers, witness: true }])
+      await expect(startAlone({ peerToken, ...voter })).rejects.toThrow(/^dataDir is missing/)
+    await startAlone({ peerToken, peers, join: true, votes: 0 })
+    await startAlone({ peerToken, peers, quickStart: true })
+    await startAlone({ peerToken, peers, dataDir: await folderOfTest() })
   })
 
   test('refuses a guard that does not cover the lost time that a node may not notice', async () => {

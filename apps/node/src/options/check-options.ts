@@ -141,9 +141,12 @@ function peerErrors(options: NodeOptions): readonly string[] {
 function storelessErrors(options: NodeOptions): readonly string[] {
   const { store, quickStart, dataDir, votes } = options
   if (store !== undefined || quickStart === true) return []
-  if (admitsPeers(options) && votes !== 0 && dataDir === undefined)
+  if (admitsPeers(options)) {
+    if (votes === 0 || dataDir !== undefined) return []
     return ['dataDir is missing: give each voter its own directory, or use a store']
-  return []
+  }
+  if (!process.getBuiltinModule('node:cluster').isWorker) return []
+  return ['each worker of node:cluster would be its own cluster: give all one store']
 }
 
 function tokenErrors(options: NodeOptions): readonly string[] {

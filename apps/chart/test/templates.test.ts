@@ -47,6 +47,14 @@ test.each([
   expect(env.filter(({ name }) => /LEAVE|SHUTDOWN/.test(name))).toMatchObject([{ value }])
 })
 
+test.each(['postgres', 'etcd'])('a pod on %s first asks its Service', async (membership) => {
+  const { StatefulSet, Service } = await render({ membership, store: { urlSecret: 'url' } })
+  expect(StatefulSet.spec.template.spec.containers[0].env).toContainEqual({
+    name: 'HOLDFAST_SERVICE_ADDRESS',
+    value: `wss://${Service.metadata.name}.$(NAMESPACE).svc:7400`,
+  })
+})
+
 test('OpenShift may choose all ids', async () => {
   const text = await helm(
     'template locks CHART --api-versions security.openshift.io/v1',

@@ -41,6 +41,9 @@
     {{- else }}
     - name: HOLDFAST_STORE
       valueFrom: { secretKeyRef: { name: {{ .Values.store.urlSecret }}, key: HOLDFAST_STORE } }
+    # A pod does not start while the running ones use another database.
+    - name: HOLDFAST_SERVICE_ADDRESS
+      value: wss://{{ $name }}.$(NAMESPACE).svc:7400
     {{- end }}
     {{- if not (kindIs "invalid" .Values.sessionTimeoutMs) }}
     - name: HOLDFAST_SESSION_TIMEOUT_MS

@@ -199,6 +199,7 @@ function checkTogether(given: NodeSettings, { faults, warnings }: Diagnostics): 
       { peerToken: variableOf('peerToken'), tls },
     ),
   )
+  if (given.serviceAddress !== undefined && !hasStore) faults.push('serviceAddress: needs a store')
   if ((given.tlsCert === undefined) !== (given.tlsKey === undefined)) {
     faults.push('tlsCert and tlsKey: give both or none')
   }

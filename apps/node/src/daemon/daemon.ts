@@ -102,6 +102,8 @@ async function startNode(
         if (event.kind === 'handing-over') onMoreTime()
       },
     }
+    if (settings.serviceAddress !== undefined)
+      await (await import('./same-store.ts')).assertSameStore(settings.serviceAddress, options)
     return await createDaemonNode(options, SERVING_DEFAULTS)
   } catch (error) {
     if (!NodeError.is(error)) throw error

@@ -44,6 +44,7 @@ interface StoreSettings {
   readonly outageMs?: number
   readonly singleNodeOutageMs?: number
   readonly exclusiveName?: boolean
+  readonly serviceAddress?: string
   /** Settings left unset, which the node chooses itself. Their values in this object are ignored. */
   readonly chosenByNode?: readonly ('host' | 'port')[]
 }

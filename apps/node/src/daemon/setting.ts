@@ -108,6 +108,14 @@ export const settings: readonly Setting[] = [
     isSwitch: true,
   },
   {
+    key: 'serviceAddress',
+    about:
+      'with a store: the address of all nodes, such as their Service; do not start while a node there uses another store',
+    schema: address,
+    customSchema: anyAddress,
+    read: readPlain,
+  },
+  {
     key: 'cluster',
     about: 'the name of the cluster (default "holdfast")',
     ...name,

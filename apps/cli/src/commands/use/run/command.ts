@@ -39,10 +39,7 @@ export function addRun(program: Command, onExitCode: (code: number) => void): vo
       '--every <time>',
       'run the command once in each period of this length, on whichever machine is first; implies -n',
     )
-    .option(
-      '--tick <name>',
-      'the same, once for each planned time, or name of a rare run, such as 2027-01',
-    )
+    .option('--tick <name>', 'the same, for a planned time, or the name of a rare run: 2027-01')
     .option('--at-least <time>', 'the same, but no sooner than this time after the last run')
     .option('-w, --wait <time>', 'how long to wait for the lock: 2 or 2s, 500ms, 3m, 1h30m, 30d')
     .option('-n, --nonblock', 'do not wait when another program has the lock')

@@ -125,7 +125,7 @@ test.for([
   [{ module: join(folder, 'empty.mjs'), options: { log: String } }, /cannot be sent to a thread/],
   [{ dial: String, listen: String }, /must be a module, \{ module, options \}, or a function/],
 ])('a wrong transport gets a sentence: %#', async ([transport, sentence]) => {
-  await expect(createNode({ name: 'n1', transport })).rejects.toThrow(sentence)
+  await expect(createNode({ name: 'n1', transport, quickStart: true })).rejects.toThrow(sentence)
   const store = sqlite(join(folder, 'wrong.db'))
   await expect(embed({ store, transport, onEvent: String })).rejects.toThrow(sentence)
   await expect(connect('x', { transport, token })).rejects.toThrow(sentence)

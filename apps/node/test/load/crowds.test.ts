@@ -30,6 +30,7 @@ test('clients cannot take the open files that a node needs for its record and fo
   await using second = await createNode({
     name: 'n2',
     join: true,
+    quickStart: true,
     listen: { port: 0 },
     peers: [{ node: 'n1', address: first.address }],
     peerToken,

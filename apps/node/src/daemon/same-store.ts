@@ -1,5 +1,6 @@
 /** Keeps a rollout with another store's URL from starting a second cluster behind the address of the first. */
 import { setTimeout as delay } from 'node:timers/promises'
+import type { ConnectOptions } from '@holdfast/client'
 import { connectAsAdmin } from '@holdfast/client/internal'
 import type { Millis } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
@@ -31,7 +32,8 @@ export async function assertSameStore(address: string, options: NodeOptions): Pr
 async function statusAt(address: string, options: NodeOptions): Promise<NodeStatus> {
   const { cluster, clientToken: token, tls, transport } = options
   const signal = AbortSignal.timeout(ANSWER_MS)
-  const given = defined({ cluster, token, transport, tls: tls?.ca && { ca: tls.ca } })
+  const trusted = tls?.ca === undefined ? undefined : { ca: tls.ca }
+  const given = defined<ConnectOptions>({ cluster, token, transport, tls: trusted })
   const once = { signal, follow: false, reconnect: false, mayBlockMs: 0 }
   await using session = await connectAsAdmin([address], { ...given, ...once })
   return await untilAbort(session.status(), signal)

@@ -202,6 +202,7 @@ onDemand(
     const unasked = await foundAnew('n1')
     expect(unasked.code).toBe(64)
     expect(unasked.stderr).toContain('both clusters grant the same locks')
+    expect(unasked.stderr).toContain('all tickets are lost')
     expect(unasked.stderr).toContain('add --yes to confirm')
     const { code, stderr } = await foundAnew('n1', '--yes')
     expect([code, stderr]).toEqual([0, expect.stringContaining('n1 is the only voter')])

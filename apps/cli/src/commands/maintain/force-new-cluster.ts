@@ -49,7 +49,8 @@ function risksOf({ cluster, name, epoch, voters }: StoppedNode): readonly string
   const others = voters.filter((voter) => voter !== name)
   return [
     `${name} knows the cluster ${cluster} up to view ${epoch}, with the voters ${voters.join(', ')}.`,
-    `It will bootstrap a new one-node cluster. All locks that are held now are lost.`,
+    'It will bootstrap a new one-node cluster. Held locks and all tickets are lost.',
+    'Markers and persistent locks are as on this disk, which may lack recent changes.',
     'Do this only when the disks of most voters are lost for good, and on one node only.',
     `As long as others (${others.join(', ') || 'none that it knows'}) run where they cannot reach ${name}, both clusters grant the same locks.`,
   ]

@@ -112,12 +112,25 @@ test.each(['purge', 'revoke', 'order'])(
   },
 )
 
-test('a lock that was to become an orphan ends at the client, because the last node may have that orphan', () => {
-  const session = new LastingBench()
-  session.call({ kind: 'unlock', lock: session.hold(), orphan: true })
-  expect(replayOf(session).entries).toEqual([])
-  expect(session.take()).toContain('tell unlocked')
-})
+test.each([
+  [false, 'unknown'],
+  [true, 'unlocked'],
+])(
+  'an unanswered unlock with `orphan` is not repeated (persistent: %s), and ends %s',
+  (persistent, outcome) => {
+    const session = new LastingBench()
+    const { call } = session.call({
+      kind: 'unlock',
+      lock: session.hold({ persistent }),
+      orphan: true,
+    })
+    expect(replayOf(session).entries).toEqual([])
+    expect(session.outputs).toContainEqual(
+      expect.objectContaining({ event: expect.objectContaining({ call, outcome }) }),
+    )
+    expect(session.take()).toContain(`tell ${outcome}`)
+  },
+)
 
 test('each reclaim of the largest locks fits into a frame, and the node can read it', () => {
   const session = new LastingBench()

@@ -307,8 +307,8 @@ export class SessionClosedError extends PlainError {
   readonly code = 'session-closed'
   readonly reason: EndReason
   /**
-   * True for a `purge`, `revoke`, admin command (`order`) or persistent request that may have taken effect.
-   * The message explains how to check.
+   * True for a `purge`, `revoke`, admin command (`order`), persistent request or unlock with `orphan` that may have
+   * taken effect. The message explains how to check.
    */
   readonly isInDoubt: boolean
 

@@ -44,7 +44,7 @@ export function outcomeError(
     case 'not-found':
       return new OrphanNotFoundError(subject)
     case 'unknown':
-      return new SessionClosedError(ended ?? { reason: 'connection-lost' }, MAY_BE_ORPHAN)
+      return new SessionClosedError(ended ?? { reason: 'connection-lost' }, reason ?? MAY_BE_ORPHAN)
     case 'lost':
       if (reason !== undefined)
         return new LockLostError(subject, undefined, { reason: 'revoked', detail: reason })

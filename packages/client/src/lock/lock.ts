@@ -259,6 +259,9 @@ export class GrantedLock implements Lock {
       if (completion.outcome === 'unlocked') {
         this.#unlocking = RESOLVED
         end()
+      } else if (completion.outcome === 'unknown') {
+        this.#unlocking = RESOLVED
+        end(outcomeError(handle.subject(), completion, home.ended))
       }
       // During the call the lock was lost, or unlocked together with one above it.
       else if (handle.lostError() !== undefined) end(this.#lostDuring(options))

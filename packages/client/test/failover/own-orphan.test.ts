@@ -1,4 +1,4 @@
-/** The grant of a persistent request does not reach its program. */
+/** The answer to a call that may leave an orphan does not reach its program. */
 import { expect, test } from 'vitest'
 import { SeveralNodes, until } from '../support/several-nodes.ts'
 
@@ -47,4 +47,17 @@ test('a granted and a waiting request get their locks when the session moves', a
   nodes.breakOff(nodes.line(0))
   await (await first).unlock()
   expect((await second).held).toBe(true)
+})
+
+test('an unlock with `orphan` is in doubt when its session moves, and the lock is gone', async () => {
+  await using program = await connect(60_000)
+  const { nodes, space } = program
+  const [lock, other] = [await space.acquire('a'), await space.acquire('b')]
+  const unlocking = lock.unlock({ orphan: true })
+  await loseGrant(nodes)
+  nodes.breakOff(nodes.line(0))
+  const message = expect.stringContaining('may be an orphan or free')
+  await expect(unlocking).rejects.toMatchObject({ ...inDoubt, message })
+  await lock.unlock()
+  expect([lock.held, lock.signal.aborted, other.held]).toEqual([false, false, true])
 })

@@ -22,7 +22,10 @@ export type Outcome =
   | 'unlocked'
   /** The session ended, or the node's lease expired, while the call was pending or the lock was held. */
   | 'lost'
-  /** The session ended before the answer to a persistent request, so the lock may be an orphan now. No node sends this. */
+  /**
+   * The lock may be an orphan now, or free: the session ended before the answer to a persistent request, or failed over
+   * before that to an unlock with `orphan`. No node sends this.
+   */
   | 'unknown'
   /** The cancel came too late. The other call has its own completion. */
   | 'nothing-to-cancel'

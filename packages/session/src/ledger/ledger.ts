@@ -215,7 +215,8 @@ export class Ledger {
     } else if (call.kind === 'cancel' || !isGranted(lock)) return
     else if (outcome === 'lost') this.#drop(call.lock, LEFT)
     else if (call.kind === 'unlock') {
-      if (outcome === 'unlocked' && call.subtree !== 'below') this.#drop(call.lock)
+      const isGone = outcome === 'unlocked' || outcome === 'unknown'
+      if (isGone && call.subtree !== 'below') this.#drop(call.lock)
     } else if (outcome === 'unlocked') this.#drop(call.lock, undefined, 'unlocking')
     else noteConverted(lock, call, end, now)
   }

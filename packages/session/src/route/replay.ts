@@ -20,6 +20,11 @@ const BYTES_MAX = 24_000
 const ENTRY_BYTES = 90
 /** A busy node does a batch of work for each frame, however few locks it has. So few frames may lie before a ping. */
 const FRAME_WEIGHT_MIN = RECLAIMS_MAX / 2
+const IN_DOUBT = {
+  outcome: 'unknown',
+  reason:
+    'the session has failed over, so the lock may be an orphan or free: try `acquireOrphan`, or take such locks with `persistent`',
+} as const
 
 /**
  * The events that complete the calls which cannot be replayed. The ledger must get them before `replay`. A lock that was
@@ -27,15 +32,18 @@ const FRAME_WEIGHT_MIN = RECLAIMS_MAX / 2
  */
 export function settle({ unrepeatable }: Ledger): readonly SessionEvent[] {
   const doubts: number[] = []
-  const ends: LockCall[] = []
+  const ends: CompletionEvent[] = []
   for (const { asked, lock } of unrepeatable) {
     if (lock === undefined) doubts.push(asked.call.call)
     // A node refuses the unlock of a parent.
     if (lock === undefined || isParent(lock)) continue
-    if (lock.links?.queued) ends.push(lock.links.queued)
-    ends.push(asked.call as LockCall)
+    const queued = lock.links?.queued
+    if (queued) ends.push(endedByUnlock(queued))
+    // A persistent lock becomes an orphan even without the call, unless a pending conversion has changed that.
+    const isCertain = isGranted(lock) && lock.rare?.persistent === true && !queued
+    ends.push({ ...endedByUnlock(asked.call as LockCall), ...(!isCertain && IN_DOUBT) })
   }
-  return [{ kind: 'moving', doubts }, ...ends.map(endedByUnlock)]
+  return [{ kind: 'moving', doubts }, ...ends]
 }
 
 function endedByUnlock({ kind, call, lock }: LockCall): CompletionEvent {

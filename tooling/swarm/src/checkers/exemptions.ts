@@ -162,10 +162,6 @@ export const EXEMPTIONS = {
     'fails over with a lock that does not conflict with the orphan',
     ({ conflicts }) => !conflicts,
   ),
-  'orphaning-unanswered': when<{ unanswered: number }>(
-    'a lock that was not persistent may leave no orphan',
-    ({ unanswered }) => unanswered > 0,
-  ),
   'dial-in-turn': when<{ mustOutlastOutage(): boolean; wasTried: boolean }>(
     'a load balancer that picks nodes at random',
     ({ mustOutlastOutage, wasTried }) => wasTried && mustOutlastOutage(),

@@ -330,7 +330,6 @@ class VirtualClient implements Client {
 
   #onRevoked(number: number): void {
     const lock = this.locks.get(number)
-    this.#table.orphans.doubt()
     if (lock !== undefined) this.#table.lose(lock, this.#incarnation)
   }
 
@@ -338,8 +337,7 @@ class VirtualClient implements Client {
     const { call, lock, outcome } = completion
     // `ended` reports the calls that end with the session.
     if (this.openCalls.has(call) && !session.hasEnded) {
-      if (!session.transport.isMoving)
-        this.#table.orphans.onCompletion(completion, this.#incarnation)
+      this.#table.orphans.onCompletion(completion, this.#incarnation)
       this.#setup.tell.onCompleted(completion)
       this.#responses.onCompletion(completion)
       this.#closeWhenIdle()

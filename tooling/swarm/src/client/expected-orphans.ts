@@ -5,10 +5,10 @@ import type { Belief } from '../base/facts.ts'
 import type { ClientLock, ClientSetup } from './contract.ts'
 
 export class ExpectedOrphans {
-  readonly #setup: Pick<ClientSetup, 'tell' | 'now' | 'isExempt'>
+  readonly #setup: Pick<ClientSetup, 'tell' | 'now'>
   readonly #locks = new Map<number, { readonly belief: Belief; readonly former: Belief }>()
 
-  constructor(setup: Pick<ClientSetup, 'tell' | 'now' | 'isExempt'>) {
+  constructor(setup: Pick<ClientSetup, 'tell' | 'now'>) {
     this.#setup = setup
   }
 
@@ -16,12 +16,6 @@ export class ExpectedOrphans {
   add({ lock, belief, pending }: ClientLock): void {
     if (pending === undefined && belief.mode !== undefined)
       this.#locks.set(lock, { belief: { ...belief }, former: belief })
-  }
-
-  /** An unlock that races with a session failover or a revocation may leave no orphan. */
-  doubt(): void {
-    if (this.#setup.isExempt('orphaning-unanswered', { unanswered: this.#locks.size }))
-      this.#locks.clear()
   }
 
   onCompletion({ lock, outcome }: Completion, incarnation: Incarnation): void {

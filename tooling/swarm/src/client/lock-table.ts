@@ -284,7 +284,6 @@ export class ClientLockTable {
    */
   moved(): void {
     const { tell, now } = this.#setup
-    this.orphans.doubt()
     for (const lock of this.locks.values()) {
       if (lock.granted === undefined) this.endWait(lock)
       else tell.onReclaim(lock.belief, lock.granted)

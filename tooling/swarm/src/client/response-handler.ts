@@ -53,7 +53,8 @@ export class ResponseHandler {
       // Unlocking only a lock's descendants keeps the lock itself.
       if (open?.subtree !== 'below') this.#table.drop(lock)
       for (const number of event.also ?? []) this.#table.dropNumber(number)
-    } else if (event.outcome === 'refused') {
+    } else if (event.outcome === 'unknown') this.#table.drop(lock)
+    else if (event.outcome === 'refused') {
       this.#setup.tell.onRefused()
       // The unlock was refused because the lock has children, so the client still holds it.
       if (open?.kind !== 'unlock' || event.code !== 'children' || lock.goesWithTree) return

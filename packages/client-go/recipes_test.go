@@ -146,6 +146,19 @@ func TestOnlyAFailedJobIsTakenOver(t *testing.T) {
 	is(t, err, ErrTooLate)
 }
 
+func TestAMarkerThatIsRefusedAfterTheJobIsAnError(t *testing.T) {
+	a, b := twoClients(t)
+	runs := 0
+	ran, err := a.RunOnce(background, t.Name(), RunOnceOptions{Tick: "a", TakeOver: true}, func(context.Context, *Lock) error {
+		runs++
+		_, err := b.Lock(background, t.Name()+"/ran", nil)
+		return err
+	})
+	is(t, err, ErrRefused)
+	equal(t, ran, true)
+	equal(t, runs, 1)
+}
+
 func TestHoldersAndTheAddressInCode(t *testing.T) {
 	useCluster(t)
 	socket, address := os.Getenv("HOLDFAST_AGENT"), os.Getenv("HOLDFAST_ADDRESS")

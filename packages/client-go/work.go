@@ -67,7 +67,8 @@ func (o RunOnceOptions) request(name string) message {
 // program that has begun it. Only TakeOver repeats a job. When the job has ended,
 // it reports whether that was here, with the errors of [Client.WithLock]. While
 // the cluster is away it waits: to the end of the period, an hour for a tick, or
-// half of AtLeast, and at least 30 s. Then it fails with [ErrTooLate].
+// half of AtLeast, and at least 30 s. Then it fails with [ErrTooLate]. With TakeOver,
+// a job that is done but has no marker reports true and an error: it may run again.
 func (c *Client) RunOnce(ctx context.Context, name string, o RunOnceOptions, job Work) (ran bool, err error) {
 	m := o.request(name)
 	lock, err := c.acquire(ctx, name, m)
@@ -80,17 +81,26 @@ func (c *Client) RunOnce(ctx context.Context, name string, o RunOnceOptions, job
 	} else if err != nil {
 		return false, describe("run", name, err)
 	}
-	err = lock.runAndRelease(ctx, func(ctx context.Context, lock *Lock) error {
+	err, unlockErr := lock.runAndUnlock(ctx, func(ctx context.Context, lock *Lock) error {
 		ran = true
 		return job(ctx, lock)
 	}, message{Done: true})
+	if err == nil && o.TakeOver && !errors.Is(unlockErr, ErrUnlocked) {
+		err = describe("store the marker of the finished job", name, unlockErr)
+	}
 	return ran, err
 }
 
-// runAndRelease unlocks with the fields of success only if work has succeeded.
+// runAndRelease ignores how the unlock ends: after the work, a loss is harmless.
 func (l *Lock) runAndRelease(ctx context.Context, work Work, success message) error {
+	err, _ := l.runAndUnlock(ctx, work, success)
+	return err
+}
+
+// runAndUnlock unlocks with the fields of success only if work has succeeded.
+func (l *Lock) runAndUnlock(ctx context.Context, work Work, success message) (err, unlockErr error) {
 	defer l.release(message{}) // for a panic
-	err := l.run(ctx, work)
+	err = l.run(ctx, work)
 	state := l.Check()
 	// Close keeps the lock for the work, so it does not turn a success into a loss.
 	isHarmless := errors.Is(state, ErrUnlocked) || err == nil && errors.Is(state, errClosing)
@@ -104,6 +114,5 @@ func (l *Lock) runAndRelease(ctx context.Context, work Work, success message) er
 	if err != nil {
 		success = message{}
 	}
-	await(ctx, l.release(success)) // The work is over, so a loss from now on is harmless.
-	return err
+	return err, await(ctx, l.release(success))
 }

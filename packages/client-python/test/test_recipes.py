@@ -112,6 +112,15 @@ def test_a_job_runs_once_for_its_period_or_tick(holdfast_kit):
             run_once("job", pytest.fail, **wrong)
 
 
+def test_a_job_whose_marker_is_refused_afterwards_raises(holdfast_kit):
+    runs = []
+    with pytest.raises(LockError, match=r"the job is done.*may run again"):
+        run_once(
+            "job", lambda _: runs.append(holdfast_kit.make_busy("job/ran")), tick=1, take_over=True
+        )
+    assert len(runs) == 1
+
+
 def test_a_failed_job_raises_at_once_and_stays_marked(holdfast_kit):
     with pytest.raises(ZeroDivisionError):
         run_once("job", lambda _: 1 / 0, at_least=600)

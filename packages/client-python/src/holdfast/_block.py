@@ -235,3 +235,8 @@ class Block:
         is_harmless = cause is None or cause is EXITING or cause.get("reason") == "forked"
         if kind is None and not is_harmless:
             held.check()
+        if more and call is not None:
+            self._check_unlock(call.fields)
+
+    def _check_unlock(self, answer: Fields | None) -> None:
+        """Gets the answer to an unlock with further fields, if it came in time."""

@@ -11,10 +11,10 @@ from typing import TypeVar
 
 from ._block import Block
 from ._decorator import Results, is_future, runner_of_result
-from ._errors import LockBusy
+from ._errors import LockBusy, LockError
 from ._held import UNLOCK_WITHIN, AsyncHeld, Held
 from ._lockspace import without_defaults
-from ._terms import check_seconds, hex_of_name, wait_json
+from ._terms import Fields, check_seconds, hex_of_name, wait_json
 from ._waiting import Steps
 
 T = TypeVar("T")
@@ -96,6 +96,7 @@ class Run(Queued):
         else:
             fields["tick"] = _text_of_tick(tick)
         Run.count += 1
+        self._take_over = take_over
         self._fields = json.dumps(fields)
 
     def _request(self) -> str:
@@ -107,6 +108,12 @@ class Run(Queued):
         is_interrupt = kind is not None and not issubclass(kind, Exception)
         within = 0 if is_interrupt else within + MARKER_WITHIN
         return super()._leave(kind, more if kind else ',"done":true', within)
+
+    def _check_unlock(self, answer: Fields | None) -> None:
+        if not self._take_over or (answer and answer.get("outcome") == "unlocked"):
+            return
+        why = (answer and (answer.get("reason") or answer.get("detail"))) or "no answer"
+        raise LockError(f"the job {self._name!r} is done, but its marker is not confirmed: {why}")
 
 
 def _text_of_tick(tick: object) -> str:
@@ -135,6 +142,7 @@ def run_once(
 
     That holds whatever becomes of the program that has begun it: only `take_over` repeats a job.
     Returns whether it ran here, as soon as it has ended. An error of the job is raised at once.
+    With `take_over`, a job that is done but has no marker raises `LockError`: it may run again.
     """
     terms = (every, tick, at_least, due_at, take_over, leave_mark, return_early)
     held = None

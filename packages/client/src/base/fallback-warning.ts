@@ -2,13 +2,10 @@
 import { visible } from '@holdfast/session/internal'
 import { sharedValue } from './copies.ts'
 
-type Fallback = 'noMarker' | 'backUp' | 'discovery' | 'thread'
+type Fallback = 'backUp' | 'discovery' | 'thread'
 
 /** Node.js puts up to 40 characters before the first line. */
 const WARNINGS: Readonly<Record<Fallback, string>> = {
-  noMarker: `runOnce could not store a marker.
-The job is done, but with takeOver it may run again if this program ends.
-Keep the job idempotent, and remove this cause:`,
   backUp: `backUpFirst got no backup in time.
 A crash of the node may cost this program its locks. Give a single node a data
 directory, or the program a second address. lock.backUp() checks one lock.`,

@@ -12,7 +12,8 @@ import { type Name, nameOf } from '../base/name.ts'
 import { deadline, type WaitOptions } from '../base/waiting.ts'
 import type { Lock } from '../lock/lock.ts'
 import { LockRecord } from '../lock/lock-record.ts'
-import { newReservationId, reserve, unreserve, withinLimits } from '../lock/reservation.ts'
+import type { AcquireOptions } from '../lock/request-options.ts'
+import { cancel, newReservationId, reserve, unreserve, withinLimits } from '../lock/reservation.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { DESPITE_DRAIN } from '../manager/drain.ts'
 import { asOnePage } from '../session/lists.ts'
@@ -25,6 +26,12 @@ const KEPT = { period: 2, tick: 100 } as const
 const SURPLUS_MIN = 4
 /** How long a job waits for a compaction, and how long that may go on in the background, in ms. */
 const COMPACTION = { waitMs: 1_000, timeoutMs: 30_000 } as const
+/** Its range lies above all times and below all names. With a label of the greatest length, no marker of its job is larger. */
+const PROBE = {
+  range: { start: 1n << 61n, end: 1n << 61n },
+  label: 'the probe by which runOnce sees if there is room for its markers',
+  lifeMs: 60_000,
+} as const
 /** Any time of day plus this is a safe integer. */
 const LIFE_MS_MAX = 2 ** 52
 
@@ -49,17 +56,35 @@ export class RunMarker {
 
   /** True if a run has marked a part of this range. */
   async isSet(limits: WaitOptions): Promise<boolean> {
-    const look = await this.#tryLock({ ...limits, mode: 'PR' })
+    const look = await this.#tryLock({ ...limits, mode: 'PR', range: this.#plan.range })
     await look?.unlock()
     return look === undefined
   }
 
   /** Resolves when the cluster has committed the marker. The caller holds the lock of the job. */
   async set(job: Lock, limits: () => WaitOptions, id: string = newReservationId()): Promise<void> {
-    const { series, lifeMs } = this.#plan
+    const { series, range, lifeMs } = this.#plan
+    const label = series && labelOf(series, id)
+    await this.#commit(job, limits, id, { range, lifeMs, label })
+    this.isLeft = true
+  }
+
+  /** Fails as `set` would now, but marks no run. */
+  async probe(job: Lock, limits: () => WaitOptions): Promise<void> {
+    const id = newReservationId()
+    await this.#commit(job, limits, id, PROBE)
+    await cancel(job.handle as LockRecord, id)
+  }
+
+  async #commit(
+    job: Lock,
+    limits: () => WaitOptions,
+    id: string,
+    { range, lifeMs, label }: Pick<RunPlan, 'range' | 'lifeMs'> & { label: string | undefined },
+  ): Promise<void> {
     // The markers of a series may overlap, and their labels tell other programs how to end them.
-    const how = series && { mode: 'CW' as const, label: labelOf(series, id) }
-    const lock = await this.#tryLock({ ...limits(), mode: 'EX', ...how })
+    const how = label === undefined ? { mode: 'EX' as const } : { mode: 'CW' as const, label }
+    const lock = await this.#tryLock({ ...limits(), ...how, range })
     const record = lock?.handle ?? job.handle
     if (!(record instanceof LockRecord))
       throw new TypeError('`runOnce` needs a lockspace from this copy of the package')
@@ -67,8 +92,8 @@ export class RunMarker {
     if (lock === undefined) throw refuse('a lock holds the name of its marker, which ends in /ran')
     const terms = { forMs: Math.min(Math.ceil(lifeMs), LIFE_MS_MAX), isMarker: true }
     const asking = withinLimits(record, limits(), (signal) => reserve(record, terms, signal, id))
-    this.isLeft = (await asking.finally(() => lock.release())) !== undefined
-    if (!this.isLeft) throw refuse('the node no longer has the lock of the marker')
+    if ((await asking.finally(() => lock.release())) === undefined)
+      throw refuse('the node no longer has the lock of the marker')
   }
 
   /** Keeps the markers of the job few. It never fails, because the next run tries again. */
@@ -100,12 +125,12 @@ export class RunMarker {
     await Promise.all(older.map(({ label }) => unreserve(home, resource.space, idIn(label))))
   }
 
-  #tryLock(how: WaitOptions & { mode: 'PR' | 'CW' | 'EX' }): Promise<Lock | undefined> {
+  #tryLock(how: AcquireOptions): Promise<Lock | undefined> {
     // A marker with the owner of its lockspace would let that owner repeat the job.
     const isOwned = NamedLockspace.contextOf(this.#lockspace)?.owner !== undefined
     const lockspace = isOwned ? this.#lockspace.as(newReservationId()) : this.#lockspace
     // The other programs skip a job once it has its lock, so it must go on.
-    const options = { ...how, [DESPITE_DRAIN]: true, range: this.#plan.range }
+    const options = { ...how, [DESPITE_DRAIN]: true }
     return lockspace.tryAcquire(markerName(this.#job), options)
   }
 }

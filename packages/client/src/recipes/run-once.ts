@@ -8,12 +8,12 @@
 
 import { types } from 'node:util'
 import { recipeLabels } from '@holdfast/lock-engine/internal'
-import { isShape, option, worded } from '@holdfast/primitives/internal'
+import { isShape, messageOf, option, worded } from '@holdfast/primitives/internal'
 import { checkedOptions } from '../base/check-options.ts'
-import { warnOfFallback } from '../base/fallback-warning.ts'
+import { LockRefusedError } from '../base/errors.ts'
 import type { Name } from '../base/name.ts'
 import { deadline, eitherSignal, timeoutClock, untilAbort } from '../base/waiting.ts'
-import { resultUnlessLost } from '../lock/body.ts'
+import { lossOf, resultUnlessLost } from '../lock/body.ts'
 import { withDefaults } from '../lock/defaults.ts'
 import { startHoldLimit } from '../lock/hold-limit.ts'
 import type { Lock } from '../lock/lock.ts'
@@ -44,8 +44,9 @@ export interface RunOnceOptions {
   readonly dueAt?: number
   /**
    * Makes the other programs wait until the job is done. When the job fails or its program dies, one of them
-   * starts the job again at once. So a job that was nearly done may run twice. Default false: the others do not wait,
-   * and a failed job is not repeated.
+   * starts the job again at once. So a job that was nearly done may run twice. So may one whose marker cannot be
+   * stored after it: the call then rejects with `LockRefusedError`. Default false: the others do not wait, and a failed
+   * job is not repeated.
    */
   readonly takeOver?: boolean
   /** @deprecated Every run leaves a marker. Only true is accepted, beside `atLeastMs`. */
@@ -182,9 +183,10 @@ async function runAndStay(
     await stay()
     throw error
   }
-  if (takeOver) await markDone(claim, lock, leftMs() > 0)
-  if (leftMs() > 0) early.resolve(true)
+  const failure = takeOver ? await markDone(claim, lock, leftMs() > 0) : undefined
+  if (leftMs() > 0) early.resolve(failure ? Promise.reject(failure) : true)
   await stay()
+  if (failure) throw failure
   return true
 }
 
@@ -194,11 +196,13 @@ async function keep(lock: Lock, leftMs: () => number, signal?: AbortSignal): Pro
   await untilAbort([lock.signal, signal], (stop) => timeoutClock.wait(leftMs(), stop))
 }
 
-async function isMarked({ marker, timeLeft }: RunClaim, lock: Lock): Promise<boolean> {
-  const limits = timeLeft()
-  const signal = eitherSignal(limits.signal, lock.signal)
-  if (await marker?.isSet({ ...limits, signal })) return true
+/** Rejects if the marker could not be stored now. Otherwise a full cluster would let each call repeat the job. */
+async function isMarked({ marker, timeLeft, plan }: RunClaim, lock: Lock): Promise<boolean> {
+  const signal = eitherSignal(timeLeft().signal, lock.signal)
+  if (await marker?.isSet({ ...timeLeft(), signal })) return true
   await marker?.compact(lock)
+  const timeoutMs = Math.min(timeLeft().timeoutMs ?? Infinity, plan.commitMs)
+  await marker?.probe(lock, deadline({ timeoutMs, signal }))
   lock.assertHeld()
   return false
 }
@@ -208,14 +212,22 @@ function doneValue({ plan }: RunClaim): Uint8Array {
   return plan.series ? Buffer.from(`${plan.range.start}`) : Uint8Array.of(1)
 }
 
-/** With `takeOver`, only a job that is done keeps the others away. It stays done when a step here fails. */
-async function markDone(claim: RunClaim, lock: Lock, stays: boolean): Promise<void> {
-  await claim.marker
-    ?.set(lock, deadline({ timeoutMs: claim.plan.commitMs }))
-    .catch((error: unknown) => warnOfFallback('noMarker', error))
+/** With `takeOver`, only a job that is done keeps the others away. Returns the error for a marker that is not stored. */
+async function markDone(claim: RunClaim, lock: Lock, stays: boolean): Promise<Error | undefined> {
+  const failure = await claim.marker?.set(lock, deadline({ timeoutMs: claim.plan.commitMs })).then(
+    () => undefined,
+    (cause: unknown) => lossOf(lock) ?? unmarked(lock, cause),
+  )
   const done = { value: doneValue(claim) }
   // CR lets those that wait for PW read the value at once. It keeps all other callers out.
   await (stays ? lock.convert('CR', done) : lock.unlock(done)).catch(() => undefined)
+  return failure
+}
+
+/** The cause itself would mislead: a timeout says that nothing has run, and a closed session asks for another call. */
+function unmarked({ resource }: Lock, cause: unknown): Error {
+  const why = `the job is done, but has no marker, so it may run again: do not repeat the call, and remove this cause: ${messageOf(cause)}`
+  return Object.assign(new LockRefusedError({ resource, mode: 'EX' }, why), { cause })
 }
 
 /** Waits for the lock; `undefined` when the job is done by then, or its period is over. */

@@ -1,5 +1,6 @@
 /** The client warns whenever it gives less than it was asked for. */
 
+import { setTimeout as delay } from 'node:timers/promises'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { warned } from '../../src/base/fallback-warning.ts'
 import { createCluster } from '../../src/cluster/cluster.ts'
@@ -48,13 +49,35 @@ test('tickets and markers give no warning', async () => {
 test.each([
   ['reservation', { reserved: { kind: 'refused', reason: 'no room' } }],
   ['reservation beside a member of 0.2.0', { reserved: { outcome: 'unsupported' } }],
-])('a refused %s fails the call, or warns if the job is done', async (_, changes) => {
+])('a refused %s fails the call, and no job runs', async (_, changes) => {
   const space = await start(changes)
   await expect(handOver(await space.acquire('a'))).rejects.toThrow('refused')
-  await expect(runOnce(space, 'before', NIGHTLY, String)).rejects.toThrow('refused')
-  expect(await runOnce(space, 'after', { ...NIGHTLY, takeOver: true }, String)).toBe(true)
-  expectWarnings('may run again')
+  const job = vi.fn()
+  for (const takeOver of [false, true])
+    await expect(runOnce(space, 'job', { ...NIGHTLY, takeOver }, job)).rejects.toThrow('refused')
+  expect(job).not.toHaveBeenCalled()
+  expectWarnings()
 })
+
+test.each([NIGHTLY, { tick: 'a' }])(
+  'a marker that is refused after the job fails the call, and no waiter repeats the job: %o',
+  async (name) => {
+    const changes = {}
+    const space = await start(changes)
+    const job = vi.fn(async () => {
+      await delay(50)
+      changes.reserved = { kind: 'refused', reason: 'no room' }
+    })
+    const run = () => runOnce(space, 'job', { ...name, takeOver: true }, job)
+    const message = expect.stringMatching(/the job is done.*may run again.*no room/)
+    expect(await Promise.allSettled([run(), run()])).toMatchObject([
+      { reason: { code: 'lock-refused', message } },
+      { value: false },
+    ])
+    expect(job).toHaveBeenCalledOnce()
+    expectWarnings()
+  },
+)
 
 test('no job runs without its marker, whose name is busy', async () => {
   const space = await start({})

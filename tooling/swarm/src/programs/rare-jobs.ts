@@ -4,6 +4,7 @@ import {
   type Lock,
   type LockHandle,
   type LockMode,
+  LockRefusedError,
   OrphanNotFoundError,
   SessionClosedError,
 } from '@holdfast/client'
@@ -226,6 +227,11 @@ const web: Job = async (context) => {
   await running
 }
 
+/** A marker that fails after its job needs the same excuse as any other failed call. */
+function throwCause(error: unknown): never {
+  throw LockRefusedError.is(error) ? (error.cause ?? error) : error
+}
+
 const readerOrWriter: Job = (context) => {
   const { cluster, random } = context
   const space = cluster.lockspace('recipes')
@@ -233,7 +239,7 @@ const readerOrWriter: Job = (context) => {
   const once = { atLeastMs: random.below(500), takeOver: random.chance(1, 2) }
   const way = random.pick(['read', 'read', 'write', 'once'] as const)
   return way === 'once'
-    ? runOnce(space, 'once', body, once)
+    ? runOnce(space, 'once', body, once).catch(throwCause)
     : readWriteLock(space, 'catalogue')[way](body)
 }
 

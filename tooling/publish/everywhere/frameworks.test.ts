@@ -22,12 +22,17 @@ const reader = await createEmptyFolder()
 const token = 'a-token-for-the-clients'
 const PATIENCE = { timeout: 60_000, interval: 100 }
 
-/** Wraps the page's stand-in for work, so that the test decides when it ends, and whether it fails. */
+/**
+ * Wraps the page's stand-in for work, so that the test decides when it ends, and whether it fails. It stops by itself
+ * only when its lock is lost, so it runs on through a `close`.
+ */
 const GATE = `import { once } from 'node:events'
 import { bill as work } from './work.mjs'
 export async function bill(id, lock) {
   process.send(String(lock.token))
-  const [outcome] = await once(process, 'message', { signal: lock.signal })
+  const lost = new AbortController()
+  lock.signal.addEventListener('abort', () => lock.held || lost.abort(lock.signal.reason))
+  const [outcome] = await once(process, 'message', { signal: lost.signal })
   if (outcome === 'fail') throw new Error('declined')
   return work(id, lock)
 }`
@@ -291,10 +296,11 @@ describe('at SIGTERM, no two replicas overlap', () => {
     await deploy(file, await runningCluster(), file.includes('nest') ? 'SIGTERM' : 0)
   })
 
-  test('but they do with a plain close()', async () => {
+  test('but they do with drainMs: 0', async () => {
     const code = readFileSync(join(reader.folder, 'express.mjs'), 'utf8')
-    writeFileSync(join(reader.folder, 'plain.mjs'), code.replace('{ drainMs: 20_000 }', ''))
-    await expect(deploy('plain.mjs', await runningCluster())).rejects.toThrow('both replicas work')
+    const hasty = code.replace('cluster.close()', 'cluster.close({ drainMs: 0 })')
+    writeFileSync(join(reader.folder, 'hasty.mjs'), hasty)
+    await expect(deploy('hasty.mjs', await runningCluster())).rejects.toThrow('both replicas work')
   })
 
   test.skipIf(!hasPostgres)('the whole service (skipped without PostgreSQL)', async () => {

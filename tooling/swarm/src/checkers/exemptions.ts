@@ -167,7 +167,7 @@ export const EXEMPTIONS = {
     ({ mustOutlastOutage, wasTried }) => wasTried && mustOutlastOutage(),
   ),
   'disk-spared': when<{ couldFoundAnew: boolean }>(
-    'The initial voters do not all lose their disks',
+    'All initial voters lose their disks',
     ({ couldFoundAnew }) => couldFoundAnew,
   ),
 }

@@ -20,7 +20,7 @@ spec:
           type: RuntimeDefault
       initContainers:
         - name: agent
-          image: holdfast:0.4.0
+          image: holdfast:0.5.0
           # So the agent starts before the program, and stops after it.
           restartPolicy: Always
           # Only containers that mount the volume see the socket, and they may run as any user.

@@ -23,7 +23,7 @@ spec:
           type: RuntimeDefault
       initContainers:
         - name: holdfast
-          image: holdfast:0.4.0
+          image: holdfast:0.5.0
           # So the node starts before the program, and stops after it.
           restartPolicy: Always
           securityContext:

@@ -81,7 +81,7 @@ spec:
             matchLabels: { app: holdfast }
       containers:
         - name: node
-          image: holdfast:0.4.0
+          image: holdfast:0.5.0
           imagePullPolicy: IfNotPresent
           # Only the pods in HOLDFAST_PEERS ever vote, and a bootstrap needs all of them with empty disks.
           # So none can happen while a voter of the cluster is left, however you scale.

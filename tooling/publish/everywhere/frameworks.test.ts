@@ -31,7 +31,7 @@ import { bill as work } from './work.mjs'
 export async function bill(id, lock) {
   process.send(String(lock.token))
   const lost = new AbortController()
-  lock.signal.addEventListener('abort', () => lock.held || lost.abort(lock.signal.reason))
+  lock.signal?.addEventListener('abort', () => lock.held || lost.abort(lock.signal.reason))
   const [outcome] = await once(process, 'message', { signal: lost.signal })
   if (outcome === 'fail') throw new Error('declined')
   return work(id, lock)

@@ -68,10 +68,10 @@ describe.runIf(isOnDemand && Object.values(RELEASES).every(hasCommit)).each(Obje
 
     test('no program connects to its node', async () => {
       const { address } = await startAlone(old)
+      // A node of 0.1.0 ends the connection at today's first call, before it has told its version.
+      const error = release === '0.1.0' ? 'the connection ended' : sentence('the node', release)
       for (const mayBlockMs of [0, 5_000])
-        await expect(connect(address, { token, mayBlockMs })).rejects.toThrow(
-          sentence('the node', release),
-        )
+        await expect(connect(address, { token, mayBlockMs })).rejects.toThrow(error)
     })
 
     test.each(['voters', 'store'])('nodes of both refuse each other on %s', async (kind) => {

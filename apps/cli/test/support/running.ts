@@ -62,7 +62,9 @@ export function watch(child: ChildProcess): Running {
           return true
         }
         if (!check()) waiting.push(check)
-        void ended.then(() => reject(new Error(`ended without saying "${text}": ${stderr}`)))
+        void ended.then(() =>
+          reject(new Error(`ended without saying "${text}": ${stderr || stdout}`)),
+        )
       }),
   }
 }

@@ -2,6 +2,7 @@
 
 import os
 import queue
+from contextlib import suppress
 
 import pytest
 from conftest import PATIENCE, attempt, command, in_thread, until
@@ -109,7 +110,8 @@ def test_an_unlocked_lock_is_not_trusted(name):
 
 def test_a_holder_gives_up_the_wanted_range(name):
     def give_way(held, _):
-        held.convert("EX", range=(0, held.wanted_range[0] - 1))
+        with suppress(LockLost):  # A repeated notice may cross the end of the block.
+            held.convert("EX", range=(0, held.wanted_range[0] - 1))
 
     with lock(name, on_blocking=give_way) as first, lock(name, range=(50, 99), timeout=10):
         assert (first.wanted_range, first.range) == ((50, 99), (0, 49))

@@ -1,6 +1,7 @@
 """`Lock` and `AsyncLock`, with a real cluster."""
 
 import asyncio
+import gc
 import itertools
 import sys
 
@@ -88,6 +89,7 @@ def test_the_work_of_a_release_does_not_grow_with_the_other_holders(name):
                 next(lines)
                 return trace
 
+        gc.collect()  # Otherwise the finalizers of earlier tests could count.
         sys.settrace(trace)
         try:
             async with shared:

@@ -1,4 +1,6 @@
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
 import nodeTls from 'node:tls'
@@ -93,6 +95,23 @@ describe('over TLS', () => {
     expect(await Promise.race([ended, stayed])).toBe('stayed')
     expect(refused).toEqual([])
     await Promise.all([peer.close(), brisk.close()])
+  })
+
+  it('the check of the listener is reported as no refusal, unlike a silent dialer', async () => {
+    const refused: string[] = []
+    const checked = webSocketTransport({
+      identity: identity('n3'),
+      tokens,
+      tls,
+      listen,
+      limits: { handshakeMs: 1_000 },
+      onRefusal: ({ reason }) => refused.push(reason),
+    })
+    const { port } = new URL(await checked.listen())
+    await checked.checkListener()
+    await once(connect(Number(port), listen.host), 'close')
+    expect(refused).toEqual(['no handshake within 1000 ms'])
+    await checked.close()
   })
 
   it('a peer with the token but with the certificate of a stranger is refused', async () => {

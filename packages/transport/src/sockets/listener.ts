@@ -153,7 +153,11 @@ async function checkServer(server: Server): Promise<void> {
 function createPortServer(options: SocketTransportOptions): Server {
   const tls = listenerTls(options)
   if (tls === undefined) return createServer(SERVER_SETTINGS)
-  const server = createSecureServer({ ...SERVER_SETTINGS, ...tls })
+  // Until its handshake, a socket ends with its dialer's half. Otherwise each health check would time out as a stranger.
+  const server = createSecureServer({ ...SERVER_SETTINGS, ...tls, allowHalfOpen: false })
+  server.on('secureConnection', (socket) => {
+    socket.allowHalfOpen = true
+  })
   // A broken handshake ends its socket, and nothing else.
   return server.on('tlsClientError', (_error, socket) => socket.destroy())
 }

@@ -33,7 +33,7 @@ function hold(name: string, blockMs = '0'): Promise<void> {
     exitOnLoss(lock)
     say('held', name)
     block(blockMs)
-    for (let at = Date.now(); lock.held; at = Date.now()) {
+    for (let at = Date.now(); lock.held && !lock.signal.aborted; at = Date.now()) {
       console.log(`held ${name} ${at}`)
       await delay(50)
     }

@@ -22,7 +22,8 @@ function block(ms: string): void {
 
 function exitOnLoss({ signal }: Lock): void {
   signal.addEventListener('abort', () => {
-    if (!LockLostError.is(signal.reason)) return
+    // An exit within `close` would leave sessions for which the next event has to wait.
+    if (!LockLostError.is(signal.reason) || signal.reason.reason === 'asked') return
     console.error(Date.now(), signal.reason.message)
     process.exit(1)
   })

@@ -39,16 +39,12 @@ const commands = {
   try: async (name) => (await space.tryAcquire(name)) !== undefined,
   run: (name) => runOnce(space, name, () => undefined, { atLeastMs, returnEarly: true }),
   // The form of the manual's nightly job, which sets its marker after the work.
-  finish: async (name) => {
-    const options = { atLeastMs, dueAt: performance.timeOrigin, takeOver: true }
-    void runOnce(space, name, () => undefined, options).catch(() => undefined)
-    for (;;) {
-      const marks = (await Array.fromAsync(cluster.locks({ scope: 'cluster' }))).filter(
-        ({ resource }) => resource.name === `${name}/ran`,
-      )
-      if (marks.length === 1 && marks[0].orphan) return true
-    }
-  },
+  finish: (name) =>
+    runOnce(space, name, () => undefined, {
+      atLeastMs,
+      dueAt: performance.timeOrigin,
+      takeOver: true,
+    }),
   hang: (name) =>
     new Promise((begun) => {
       const job = () => new Promise(() => begun(true))

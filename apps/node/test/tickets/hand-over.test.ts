@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import {
+  connect,
   handOver,
   json,
   LockHasChildrenError,
@@ -16,6 +17,7 @@ import {
 import { testCluster } from '@holdfast/client/testing'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createNode } from '../../src/index.ts'
+import { Reservations } from '../../src/machine/reservations/reservations.ts'
 import { SessionManager } from '../../src/machine/sessions/session-manager.ts'
 import {
   connectTo,
@@ -219,6 +221,38 @@ test('tickets and their times survive the restart of a node that is alone', asyn
   await expect(worker.acquireOrphan('kept')).rejects.toThrow(OrphanNotFoundError)
   expect((await redeem(worker, ticket)).held).toBe(true)
   await worker.acquire('ending')
+})
+
+test.for([
+  ['an exclusive lock is redeemed', {}, 'EX'],
+  ['a shared lock may have had another redeemer', { mode: 'PR' }, 'OrphanNotFoundError'],
+  ['so may a lock with an owner', { owner: 'web' }, 'OrphanNotFoundError'],
+])('after a restart that loses the answer to the end of a ticket, %s', async ([, terms, end]) => {
+  const dataDir = await mkdtemp(join(tmpdir(), 'hand-over-'))
+  onTestFinished(() => rm(dataDir, { recursive: true }))
+  const before = await createNode({ name: 'n1', dataDir, listen: { port: 0 } })
+  await using cluster = await connect(before.address)
+  const space = cluster.lockspace('s')
+  const ticket = await handOver(await space.acquire('a', terms), LONG)
+  const ended = Promise.withResolvers()
+  const original = Reservations.prototype.end
+  const spy = vi.spyOn(Reservations.prototype, 'end')
+  spy.mockImplementation(function (id, nonce, answer, now) {
+    const lose = (outcome, at) => (outcome === 'done' ? ended.resolve() : answer(outcome, at))
+    original.call(this, id, nonce, lose, now)
+  })
+  const redeemed = redeem(space, ticket).then(
+    ({ mode }) => mode,
+    ({ name }) => name,
+  )
+  await ended.promise
+  spy.mockRestore()
+  const port = Number(new URL(before.address).port)
+  await before.leave()
+  await before.close()
+  await using _after = await createNode({ name: 'n1', dataDir, listen: { port } })
+  expect(await redeemed).toBe(end)
+  await expect(redeem(space, ticket)).rejects.toThrow(OrphanNotFoundError)
 })
 
 test('a cluster for tests has tickets, and wrong input is named', async () => {

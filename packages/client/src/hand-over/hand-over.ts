@@ -3,6 +3,7 @@
 import {
   endedByClient,
   handOverMsMax,
+  isCompatible,
   isSameRange,
   reservationPrefix,
 } from '@holdfast/lock-engine/internal'
@@ -190,7 +191,11 @@ async function spend(lock: Lock, id: string): Promise<void> {
     const isFirst = await unreserve(record.home, record.resource.space, id).finally(() =>
       lock.assertHeld(),
     )
-    if (!isFirst) throw new OrphanNotFoundError(record.subject())
+    // Nodes forget in a restart who has ended a ticket. Each redeemer holds its lock from before that end until
+    // after it, so a lock that conflicts with itself has had no rival.
+    const isExclusive =
+      !isCompatible(lock.mode, lock.mode) && record.home.machine.ledger.isOwnerless(record.number)
+    if (!isFirst && !isExclusive) throw new OrphanNotFoundError(record.subject())
   } catch (error) {
     lock.release()
     throw error

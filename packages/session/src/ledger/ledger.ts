@@ -268,6 +268,12 @@ export class Ledger {
 
   // --- locks ---------------------------------------------------------------------------------------
 
+  /** True if the node has said that this adopted lock has no owner. It says so only to a session that can fail over. */
+  isOwnerless(number: number): boolean {
+    const rare = this.locks.get(number)?.rare
+    return rare?.noted !== undefined && rare.owner === undefined
+  }
+
   /** Adds a lock that the node has granted without a call. */
   hold(number: number, listener: LockListener): void {
     const { resource = NO_NAME, parentNumber } = listener

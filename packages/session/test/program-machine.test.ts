@@ -60,6 +60,23 @@ test.each([
   expect(program.outputs.filter(({ kind }) => kind !== 'reviewed')).toEqual([{ kind: 'dial' }])
 })
 
+test.each([
+  ['before its first pong', false],
+  ['while it reopens lockspaces', true],
+])('when a node loses its quorum %s, the program dials again, and fails no call', (_, hasPong) => {
+  const program = newProgram()
+  program.primary.want()
+  program.review(0)
+  const session = program.onDialed(options, undefined)
+  tell(session, { kind: 'opened', session: 'n1/1', node: 'n1', leaseMs: 6_000 })
+  if (hasPong) tell(session, { ...session.drain().at(-1).call, kind: 'pong', authorityMs: 3_000 })
+  program.outputs.length = 0
+  tell(session, { kind: 'closed', reason: 'authority-lost' })
+  program.review(1_000)
+  expect(session.ended.reason).toBe('authority-lost')
+  expect(program.outputs.filter(({ kind }) => kind !== 'reviewed')).toEqual([{ kind: 'dial' }])
+})
+
 test('queries go to the next session that cannot grant, when the first one has ended', () => {
   const program = newProgram()
   tell(open(program, 0, 0), { kind: 'closed', reason: 'authority-lost' })

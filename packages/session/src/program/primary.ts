@@ -28,9 +28,12 @@ const STOPPING_MS: Millis = 2_000
 /** How long an observer with a request gets to qualify, after another node has. */
 const GRACE_MS: Millis = 3_000
 
-/** A program that blocks while a session opens has learned nothing about the nodes, so the search goes on. */
-function isOwnStall({ reason }: SessionEnd): boolean {
-  return reason === 'stalled' || reason === 'session-expired'
+/**
+ * The search goes on after these ends of a session that opens. A program that blocks has learned nothing about the nodes,
+ * and it waits for a node that loses its quorum, as for one that has none yet.
+ */
+function isTransient({ reason }: SessionEnd): boolean {
+  return reason === 'stalled' || reason === 'session-expired' || reason === 'authority-lost'
 }
 
 /**
@@ -80,7 +83,7 @@ export class Primary {
   onNotDialed(failure: Failure, now: Instant): void {
     this.#search.of(this).isDialing = false
     if (!this.isSearching || this.#chosen !== undefined) return
-    if ('end' in failure && isOwnStall(failure.end)) {
+    if ('end' in failure && isTransient(failure.end)) {
       this.#tryNext(now)
       return
     }
@@ -186,7 +189,7 @@ export class Primary {
   #onEnded(end: SessionEnd, now: Instant): void {
     // A graceful shutdown would have ended any session, so it does not count.
     if (end.reason !== 'node-stopped') this.#search.onEnded(this, 'session', now)
-    if (this.#chosen !== undefined && !isOwnStall(end)) this.#giveUp({ end }, now)
+    if (this.#chosen !== undefined && !isTransient(end)) this.#giveUp({ end }, now)
     this.session = undefined
     this.#chosen = undefined
   }

@@ -1,4 +1,5 @@
 import type { NodeStatus } from '@holdfast/client'
+import { wrap } from './fit-text.ts'
 import { formatMillis } from './table.ts'
 import type { Paint } from './terminal.ts'
 
@@ -6,9 +7,9 @@ import type { Paint } from './terminal.ts'
 export function storeLines({ store }: NodeStatus): readonly string[] {
   if (store === undefined) return []
   const { name, writeAgeMs } = store
-  return [
-    `Store: ${name}, ${writeAgeMs === undefined ? 'no write known yet' : `last written ${formatMillis(writeAgeMs)} ago`}.`,
-  ]
+  const age =
+    writeAgeMs === undefined ? 'no write known yet' : `last written ${formatMillis(writeAgeMs)} ago`
+  return wrap(`Store: ${name}, ${age}.`, { columns: 80 })
 }
 
 /** What is wrong with a cluster on a store, while the node still grants. */

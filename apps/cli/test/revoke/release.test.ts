@@ -2,6 +2,7 @@
 import type { Cluster, LockQueryFilter } from '@holdfast/client'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { release } from '../../src/commands/revoke/release.ts'
+import { ENDLESS } from '../../src/io/screen.ts'
 import type { Terminal } from '../../src/io/terminal.ts'
 
 vi.mock('node:timers/promises', async (original) => ({
@@ -45,6 +46,7 @@ async function releaseBeside(
   const flags = { names: ['payroll'], space: 'default', force: true, yes: true, reason: 'it hangs' }
   const terminal = {
     tell: (lines: string | string[]) => note([lines].flat().join('\n')),
+    screen: ENDLESS,
   } as unknown as Terminal
   const code = release(cluster as unknown as Cluster, flags, terminal)
   await vi.advanceTimersByTimeAsync(31_000)

@@ -22,7 +22,7 @@ test('a node needs only its store, which status shows with the age of its last w
   const node = await startNode('sqlite:holdfast.db', folder)
   await node.said('has recovered')
   expect((await node.status()).stdout).toMatch(
-    /^Store: sqlite:\S+holdfast\.db, last written [\d.]+ m?s ago\.$/m,
+    /^Store:\s+sqlite:\S+holdfast\.db,\s+last\s+written\s+[\d.]+ m?s\s+ago\.$/m,
   )
   node.child.kill('SIGTERM')
   expect(await node.ended).toMatchObject({ code: 0, stdout: expect.stringContaining('and left') })

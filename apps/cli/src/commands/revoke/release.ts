@@ -19,6 +19,7 @@ import {
 import { writeResource } from '@holdfast/lock-engine/internal/script'
 import { confirm } from '../../io/confirm.ts'
 import { EXIT, usageError } from '../../io/exit-code.ts'
+import { wrap } from '../../io/fit-text.ts'
 import type { Terminal } from '../../io/terminal.ts'
 import { idOf } from '../inspect/locks-table.ts'
 import { whoHas, whose } from '../inspect/show.ts'
@@ -63,7 +64,9 @@ export async function release(
   }
   const main = taken.locks.filter((lock) => !semaphoreOf(lock) || !isAuxiliary(lock))
   const listed = main.length > 0 ? main : taken.locks
-  const who = listed.map((lock) => `  ${semaphore ? `${shownName(lock)}: ` : ''}${whoHas(lock)}`)
+  const who = listed.flatMap((lock) =>
+    wrap(`  ${semaphore ? `${shownName(lock)}: ` : ''}${whoHas(lock)}`, terminal.screen),
+  )
   if (force !== true) throw usageError([whyForce(listed, resolved), ...who])
   const name = semaphore ? shown : namesOf(listed.slice(0, 1))
   const again = taken.locks.some(isMarker) ? ['The job can then run again.'] : []

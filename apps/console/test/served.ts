@@ -13,7 +13,9 @@ export async function serve(read = ['*']) {
   stack.defer(() => rm(folder, { recursive: true }))
   const [accessFile, token] = [join(folder, 'access.json'), 'the-token-of-the-dashboard']
   await writeFile(accessFile, JSON.stringify({ users: [{ name: 'dash', tokens: [token], read }] }))
-  const node = stack.use(await createNode({ name: 'n1', listen: { port: 0 }, accessFile }))
+  const node = stack.use(
+    await createNode({ name: 'n1', listen: { port: 0 }, quickStart: true, accessFile }),
+  )
   const cluster = stack.use(await connect(node.address, { token, name: 'console', patienceMs: 0 }))
   await cluster.ready()
   const running = stack.use(await startConsole({ cluster }))

@@ -188,7 +188,7 @@ interface Room extends AsyncDisposable {
 
 /** A cluster of one node with two sessions, and an application that notes what it does. */
 async function openRoom(): Promise<Room> {
-  const node = await createNode({ name: 'n1', listen: { port: 0 } })
+  const node = await createNode({ name: 'n1', listen: { port: 0 }, quickStart: true })
   const cluster = await node.connect()
   const second = await node.connect()
   const stop = new AbortController()

@@ -11,7 +11,12 @@ import { createAgent } from '../src/index.ts'
 import { programOf } from './program.ts'
 
 const token = 'a-token-for-this-test-only'
-const node = await createNode({ name: 'n1', listen: { port: 0 }, clientToken: token })
+const node = await createNode({
+  name: 'n1',
+  listen: { port: 0 },
+  quickStart: true,
+  clientToken: token,
+})
 const cluster = await node.connect()
 const space = cluster.lockspace('default')
 const newAgent = () => createAgent({ addresses: [node.address], token })

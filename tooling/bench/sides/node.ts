@@ -8,6 +8,7 @@ const rights = accessFile === undefined ? {} : { accessFile }
 const node = await createNode({
   name: 'far',
   listen: { port: 0 },
+  quickStart: true,
   clientToken: CLIENT_TOKEN,
   ...rights,
 })

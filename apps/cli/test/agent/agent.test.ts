@@ -23,7 +23,7 @@ await writeFile(
   accessFile,
   JSON.stringify({ users: [{ name: 'billing', tokens: [token], lock: ['billing'] }] }),
 )
-const node = await createNode({ name: 'n1', listen: { port: 0 }, accessFile })
+const node = await createNode({ name: 'n1', listen: { port: 0 }, quickStart: true, accessFile })
 const operator = await node.connect({ name: 'operator' })
 afterAll(async () => {
   await operator.close()

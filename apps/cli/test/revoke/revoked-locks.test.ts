@@ -12,7 +12,12 @@ import type { Terminal } from '../../src/io/terminal.ts'
 import { Tunnel } from '../support/tunnel.ts'
 
 const token = 'a-token-for-clients'
-const node = await createNode({ name: 'n1', listen: { port: 0 }, clientToken: token })
+const node = await createNode({
+  name: 'n1',
+  listen: { port: 0 },
+  quickStart: true,
+  clientToken: token,
+})
 const operator = await connect(node.address ?? '', { token, name: 'alice' })
 const rival = operator.lockspace('default')
 afterAll(async () => {

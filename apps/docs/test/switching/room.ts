@@ -16,7 +16,7 @@ export const untilAborted: Work = (signal) => delay(600_000, undefined, { signal
 
 /** A cluster of one node with two programs. It ends with the test. */
 export async function openRoom(space = 'orders') {
-  const node = await createNode({ name: 'n1', listen: { port: 0 } })
+  const node = await createNode({ name: 'n1', listen: { port: 0 }, quickStart: true })
   const [cluster, second] = [await node.connect({ name: 'first' }), await node.connect()]
   onTestFinished(async () => {
     await Promise.all([cluster.close(), second.close()])

@@ -218,6 +218,7 @@ export class NodeParts {
         outbox: this.outbox,
         routes: this.routes,
         log: this.log,
+        isDiskless: options.isDiskless === true,
         isActing: () => this.isActing && this.restart.saving.phase !== 'writing',
         persistentLocks: () => this.persistentLocks,
         giveCall: (now) => this.#giveCall(now),

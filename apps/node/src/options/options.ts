@@ -38,7 +38,7 @@ export interface NodeEntryOptions {
    * leases expire from an earlier cluster whose data directories were lost. With `quickStart`, a stalled node
    * or partitioned client of that cluster may still hold a lock that the new cluster grants. A node with
    * existing data never waits. With `quickStart` a node without `peers` needs no `holdfast init` either, and
-   * a voter needs no `dataDir`. Default false.
+   * a voter needs no `dataDir`, even for tickets and markers. Default false.
    */
   readonly quickStart?: boolean
   /**
@@ -141,7 +141,7 @@ export interface NodeOptions extends NodeEntryOptions, NodeStoreOptions, NodeCre
   readonly peers?: readonly NodePeer[]
   /**
    * The data directory, exclusive to this node. A voter that others can join needs one, except with `quickStart`.
-   * Default: none, so a single node forgets its tickets, markers and persistent locks when it stops.
+   * Default: none, so a single node refuses tickets, markers and persistent locks, which it would lose.
    */
   readonly dataDir?: string
   /** Resource limits and timeouts. Each has a default. */

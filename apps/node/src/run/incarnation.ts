@@ -47,7 +47,7 @@ import { timingOf } from '../options/check-options.ts'
 import { messageOf } from '../options/errors.ts'
 import type { NodeEvent } from '../options/events.ts'
 import { announceExit } from './announce-exit.ts'
-import { membershipOptions } from './membership-options.ts'
+import { isDiskless, membershipOptions } from './membership-options.ts'
 import type { StartEnd } from './node.ts'
 import { reachOf } from './reach-member.ts'
 import type { IncarnationOptions } from './transport-setup.ts'
@@ -173,6 +173,7 @@ export class RunningIncarnation {
       storePlace: () => options.store?.place?.(),
       markedAt: this.#parts.markedAt,
       quickStart: options.quickStart,
+      isDiskless: isDiskless(options),
       timeOfDay: timeOfDay(),
       release: releaseOfNode(),
       idOf: idOfSecret,

@@ -79,3 +79,8 @@ export function membershipOptions(
 function byNode(a: { readonly node: string }, b: { readonly node: string }): number {
   return a.node < b.node ? -1 : 1
 }
+
+/** True for a voter that keeps all in memory. Only a single node may, and any node in a test. */
+export function isDiskless({ store, dataDir, votes, quickStart }: NodeOptions): boolean {
+  return (store ?? dataDir) === undefined && votes !== 0 && quickStart !== true
+}

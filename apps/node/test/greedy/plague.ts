@@ -33,6 +33,7 @@ export async function plague(
   await using node = await createNode({
     name: 'n1',
     listen: { port: 0 },
+    quickStart: true,
     clientToken: token,
     timing: { ...TIMING_DEFAULT, promiseMs: LEASE_MS },
     limits: { sessionLeaseMs: LEASE_MS },

@@ -17,7 +17,7 @@ let remote: Cluster
 let local: Cluster
 
 beforeEach(async () => {
-  node = await createNode({ name: 'n1', listen: { port: 0 }, clientToken: token })
+  node = await createNode({ name: 'n1', listen: { port: 0 }, quickStart: true, clientToken: token })
   remote = await connect(node.address, { token })
   local = await node.connect()
 })

@@ -24,6 +24,7 @@ export async function startTeams(users: object[], options: Partial<NodeOptions> 
   const node = await createNode({
     name: 'n1',
     listen: { port: 0 },
+    quickStart: true,
     clientToken: tokenOf('root'),
     accessFile,
     timing: { ...TIMING_DEFAULT, promiseMs: 3_600_000 },

@@ -14,6 +14,7 @@ import {
   OrphanNotFoundError,
   redeem,
 } from '@holdfast/client'
+import { runOnce } from '@holdfast/client/recipes'
 import { testCluster } from '@holdfast/client/testing'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createNode } from '../../src/index.ts'
@@ -221,6 +222,21 @@ test('tickets and their times survive the restart of a node that is alone', asyn
   await expect(worker.acquireOrphan('kept')).rejects.toThrow(OrphanNotFoundError)
   expect((await redeem(worker, ticket)).held).toBe(true)
   await worker.acquire('ending')
+})
+
+test('a node without a disk refuses all that it would lose, and the program keeps its lock', async () => {
+  await using node = await createNode({ name: 'n1', listen: { port: 0 } })
+  await using cluster = await node.connect()
+  const [space, job] = [cluster.lockspace('s'), vi.fn()]
+  const lock = await space.acquire('a')
+  const advice = 'give createNode a dataDir or a store'
+  await expect(handOver(lock)).rejects.toThrow(advice)
+  await expect(lock.convert('PR', { persistent: true })).rejects.toThrow(advice)
+  await expect(space.acquire('b', { persistent: true })).rejects.toThrow(advice)
+  for (const takeOver of [false, true])
+    await expect(runOnce(space, 'job', { everyMs: 60_000, takeOver }, job)).rejects.toThrow(advice)
+  expect([lock.held, lock.mode, job.mock.calls]).toEqual([true, 'EX', []])
+  expect(await space.tryAcquire('b')).toBeDefined()
 })
 
 test.for([

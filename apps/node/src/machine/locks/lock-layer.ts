@@ -84,6 +84,7 @@ export interface LockLayerContext {
   readonly outbox: Outbox
   readonly routes: Routes
   readonly log: VoterLog
+  readonly isDiskless: boolean
   isActing(): boolean
   persistentLocks(): PersistentLocks
   /** Passes the next queued call to the engine. Returns false if there is none. */

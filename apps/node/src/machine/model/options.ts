@@ -59,6 +59,8 @@ export interface NodeMachineOptions {
    * timeout. Safe only if no record is replaced by an older copy within that time.
    */
   readonly quickStart?: boolean | undefined
+  /** With true the cluster has neither a disk nor a store, so it refuses tickets, markers and persistent locks. */
+  readonly isDiskless?: boolean
   /** The release of this node, for its status. */
   readonly release?: string
   /** A description of the membership store, for the status. */

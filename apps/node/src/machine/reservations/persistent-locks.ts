@@ -10,7 +10,6 @@ import { type AttachedItem, isUpgraded } from '@holdfast/membership/internal'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import { refusalOf } from '@holdfast/session/internal'
 import type { Outcome } from './messages.ts'
-import { FULL } from './quota.ts'
 import type { Reservations } from './reservations.ts'
 
 /** No client may name a reservation with this prefix. */
@@ -130,7 +129,7 @@ export class PersistentLocks {
     const needsRoom = persists && claim !== undefined && (call.kind === 'convert' || !wasBacked)
     // The previous node may have executed a repeated call.
     if (needsRoom && !this.#node.isMoving(session) && !reservations.hasRoomFor(this.#itemOf(claim)))
-      return refusalOf(call, FULL, 'quota')
+      return refusalOf(call, reservations.whyFull, 'quota')
     this.#stateOf(open).watched.set(call.call, { call, claim, parent })
     return undefined
   }
@@ -275,9 +274,11 @@ export class PersistentLocks {
   }
 
   #put(job: Job, item: AttachedItem, now: Instant): void {
-    if (job.isFull && job.first !== undefined)
-      this.#undo(job, job.first, refusalOf(job.first, FULL, 'quota') as LockEvent, now)
-    else this.#node.reservations.put(item, this.#await(job, item), now)
+    const { reservations } = this.#node
+    if (job.isFull && job.first !== undefined) {
+      const refusal = refusalOf(job.first, reservations.whyFull, 'quota') as LockEvent
+      this.#undo(job, job.first, refusal, now)
+    } else reservations.put(item, this.#await(job, item), now)
   }
 
   /** Makes the job wait for the primary. Returns what continues it. */

@@ -39,3 +39,7 @@ function accountOf({ text, mayReappear }: Reservation): string {
 export const FULL: string =
   'there is no room for more tickets, markers and persistent locks: the store is full, or this lockspace has used ' +
   `its share of ${BYTES_MAX / 2 ** 20} MiB. Redeem, unlock or purge some, or give tickets shorter times`
+
+export const NO_DISK: string =
+  'this node would lose tickets, markers and persistent locks when it stops: give createNode a dataDir or a store, ' +
+  'or quickStart in tests'

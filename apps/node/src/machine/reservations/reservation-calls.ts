@@ -6,7 +6,6 @@ import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { refusalOf } from '@holdfast/session/internal'
 import type { Outcome } from './messages.ts'
 import { BACKING_PREFIX } from './persistent-locks.ts'
-import { FULL } from './quota.ts'
 import type { Reservations } from './reservations.ts'
 
 /** Beyond this many unanswered requests of one node, its clients have to retry. */
@@ -27,7 +26,7 @@ export function takeReservationCall(
 ): void {
   const answer = (outcome: Outcome, at: Instant): void => {
     if (outcome !== 'full') notify({ kind: 'reserved', call: call.call, outcome }, at)
-    else notify(refusalOf(call, FULL, 'quota'), at)
+    else notify(refusalOf(call, reservations.whyFull, 'quota'), at)
   }
   const { id, space } = call
   if (!isReady || reservations.pending >= PENDING_MAX) answer('retry', now)

@@ -14,6 +14,7 @@ import {
   type Row,
 } from './messages.ts'
 import { Primary } from './primary.ts'
+import { FULL, NO_DISK } from './quota.ts'
 import { Replica } from './replica.ts'
 import { snapshotMessages } from './snapshot.ts'
 
@@ -25,6 +26,7 @@ interface Context {
   readonly membership: Membership
   readonly engine: LockEngine
   readonly log: VoterLog
+  readonly isDiskless: boolean
   send(to: NodeId, message: ReservationMessage, now: Instant): void
 }
 
@@ -153,8 +155,16 @@ export class Reservations {
 
   /** Whether `put` would find room now. */
   hasRoomFor(item: AttachedItem): boolean {
-    const capacity = this.#store?.capacity?.() ?? Number.POSITIVE_INFINITY
-    return this.#replica.quota.admits(item, capacity)
+    return this.#replica.quota.admits(item, this.#capacity)
+  }
+
+  /** The message for a reservation that finds no room. */
+  get whyFull(): string {
+    return this.#node.isDiskless ? NO_DISK : FULL
+  }
+
+  get #capacity(): number {
+    return this.#node.isDiskless ? 0 : (this.#store?.capacity?.() ?? Number.POSITIVE_INFINITY)
   }
 
   /** The number of this member's requests without an answer. */
@@ -246,8 +256,7 @@ export class Reservations {
     for (const [from, request] of round.inbox.splice(0)) {
       const answer: OnOutcome = (outcome, at) =>
         this.#send(round, from, { kind: 'reservation-answer', ask: request.ask, outcome }, at)
-      const own = this.#store?.capacity?.() ?? Number.POSITIVE_INFINITY
-      primary.serve(request, Math.min(own, ...round.capacities.values()), answer, now)
+      primary.serve(request, Math.min(this.#capacity, ...round.capacities.values()), answer, now)
     }
     primary.expire(now)
   }

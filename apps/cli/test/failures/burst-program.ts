@@ -15,9 +15,10 @@ const names = Array.from({ length: Number(count) }, (_, at) =>
   way === 'one-name' ? 'row' : `row/${at}`,
 )
 const held = []
+const shape = { mode: 'PR', useValue: way === 'values' }
 while (['convert', 'unlock'].includes(method) && held.length < names.length) {
   const some = names.slice(held.length, held.length + 1_000)
-  held.push(...(await Promise.all(some.map((name) => space.acquire(name, { mode: 'PR' })))))
+  held.push(...(await Promise.all(some.map((name) => space.acquire(name, shape)))))
 }
 // Each of the answers that can be on their way at once has a full value block.
 for (const [at, name] of way === 'values' ? names.slice(0, 4_096).entries() : []) {
@@ -52,7 +53,7 @@ const call =
   {
     enqueue: (name) => space.enqueue({ name, mode: 'EX' }).completion,
     adopt: (name) => space.adopt({ name, mode: 'EX' }).completion,
-    convert: (_, at) => held[at].convert('EX', optionsOf()),
+    convert: (_, at) => held[at].convert('EX'),
     unlock: (_, at) => held[at].unlock(),
     webLocks: (name) => web.request(name, optionsOf(), work),
     write: (name) => readWriteLock(space, name).write(work, optionsOf()),

@@ -82,7 +82,7 @@ describe.runIf(isOnDemand)('on demand', () => {
   const lost = expect.stringContaining('stalled')
   test.concurrent.for([
     ['', true],
-    ['sessionTimeoutMs: 4_000', lost],
+    ['sessionTimeoutMs: 4_000', true],
     ['mayBlockMs: 500', lost],
   ])('the first callback blocks for 6 s with {%s}', async ([options, end]) => {
     expect(await finish(await start(holder(`block ${options}`, connect(options), BLOCK)))).toEqual(

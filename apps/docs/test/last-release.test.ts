@@ -43,6 +43,10 @@ function mixWithToday(): void {
   const programs = 'apps/docs/test/programs.test.ts'
   const printsLoss = 'await first.said(/^the term of this process has ended/)'
   fs.writeFileSync(join(cwd, programs), read(programs).replace(printsLoss, ''))
+  // Another: a node without a disk keeps tickets and orphans only with `quickStart`.
+  const guide = 'apps/docs/test/guide.test.ts'
+  const start = "createNode({ name: 'n1',"
+  fs.writeFileSync(join(cwd, guide), read(guide).replace(start, `${start} quickStart: true,`))
   // The types of Node.js 26 give `tracingChannel` other type parameters.
   const tracing = 'apps/docs/examples/opentelemetry.ts'
   fs.writeFileSync(join(cwd, tracing), read(tracing).replace('Channel<unknown, ', 'Channel<'))

@@ -1,12 +1,15 @@
 import type { View } from '@holdfast/membership'
-import type { NodeName } from '@holdfast/primitives'
+import type { Epoch, NodeName } from '@holdfast/primitives'
 import type { WorldNode } from '../base/world-node.ts'
 import type { World } from '../world/world.ts'
+
+type Voters = Pick<View, 'voters' | 'tieBreaker'>
 
 interface RecordShape {
   readonly storageId?: string
   readonly view?: View
   readonly accepted?: { readonly view?: View }
+  readonly reservations?: { readonly header: { readonly cluster: string; readonly epoch: Epoch } }
 }
 
 /**
@@ -21,7 +24,17 @@ export function mayLoseDisk(world: World, victim: WorldNode): boolean {
   const isDue = ({ tieBreaker, voters }: View): boolean =>
     tieBreaker === victim.name && voters.every(({ node }) => node !== tieBreaker)
   if (views.some(isDue)) return false
-  return views.length > 0 && views.every((view) => hasQuorumWithout(world, view, victim))
+  const electorates = views.flatMap((view) => [view, ...votersWithLog(world, view, victim)])
+  return views.length > 0 && electorates.every((one) => hasQuorumWithout(world, one, victim))
+}
+
+/** Former voters have the reservations until another disk than the victim's has a log from after their time (X4). */
+function votersWithLog({ nodes }: World, view: View, victim: WorldNode): readonly Voters[] {
+  const epochs = nodes.map((node) => {
+    const header = (node.disk.record as RecordShape | undefined)?.reservations?.header
+    return node !== victim && header?.cluster === view.clusterId ? header.epoch : 0
+  })
+  return (view.formerVoters ?? []).filter(({ epoch }) => epoch >= Math.max(...epochs))
 }
 
 /** True from the request to leave, which a view reflects only later. */
@@ -65,7 +78,7 @@ export function* knownViews(world: World): Generator<View> {
   }
 }
 
-function hasQuorumWithout(world: World, view: View, victim: WorldNode): boolean {
+function hasQuorumWithout(world: World, view: Voters, victim: WorldNode): boolean {
   const sound = new Set<string>()
   for (const node of world.nodes) {
     const record = node.disk.record as RecordShape | undefined

@@ -44,6 +44,8 @@ async function follow(chosen: typeof sections): Promise<Record<string, string>> 
       .replaceAll('/var/lib/holdfast', join(root, 'lib'))
       .replaceAll(':7400', `:${port}`)
       .replaceAll('7500', String(httpPort))
+      // No session has the id of an example.
+      .replace(/^holdfast end-session [\da-f]{8} .*\n/gm, '')
   const script = chosen
     .map(({ heading, commands }) => `lose_machines ${lost[heading] ?? ''}\n${here(commands)}`)
     .join('\necho "== done"\n')

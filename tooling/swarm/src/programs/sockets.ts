@@ -77,8 +77,11 @@ export class Sockets {
   ): Promise<Channel> {
     const node = this.#world.nodes.find(({ name }) => this.addressOf(name) === address)
     const wait = (ms: Millis): Promise<void> => delay(ms, undefined, signal && { signal })
-    const { options, simulation, clientsCutUntil } = this.#world
-    await wait(3 * options.clientLatencyMs + Math.max(0, clientsCutUntil - simulation.now))
+    const { options, simulation } = this.#world
+    const cutMs = (): Millis => Math.max(0, this.#world.clientsCutUntil - simulation.now)
+    await wait(3 * options.clientLatencyMs + cutMs())
+    // A script may have extended the cut meanwhile.
+    while (cutMs() > 0) await wait(Math.ceil(cutMs()))
     // A frozen node completes the handshake when it resumes. Only a session timeout lasts that long.
     let leftMs = HANDSHAKE_MS
     const isFrozen = (): boolean => node?.state === 'paused' || node?.state === 'suspended'

@@ -50,7 +50,7 @@ class FailoverDriver {
     if (call.kind === 'close') this.#end(undefined, call.isLoss)
     else if (call.kind === 'give-up') this.#givenUp.push(call)
     else if (call.kind === 'ping') {
-      this.#failover.ping(call.call, now, false, call.tasks)
+      this.#failover.ping(call.call, now, false, call.tasks && { tasks: call.tasks })
       this.#failover.take({ kind: 'tick' }, now)
     } else if ('lock' in call && this.#givenUp.some(({ locks }) => locks.includes(call.lock))) {
       // The `give-up` would silently drop this later call, but the program is waiting for its answer.

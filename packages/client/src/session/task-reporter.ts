@@ -4,7 +4,7 @@
  */
 import { type TaskWait, taskLimits } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { AskedOfLock, Member } from '@holdfast/session/internal'
+import { type AskedOfLock, firstSecretIn, type Member } from '@holdfast/session/internal'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import type { ClusterOptions } from './cluster-options.ts'
 import {
@@ -103,8 +103,9 @@ export class TaskReporter {
     this.#locks.clear()
     if (all.every(({ news }) => news.length === 0)) return
     // The locks may be in any session, so each one tells its node.
+    const tasksOf = oldestSecretOf(all.map(({ session }) => session))
     this.#host.step((now) => {
-      for (const { session, news } of all) session.reportTasks(news, now)
+      for (const { session, news } of all) session.reportTasks(news, now, tasksOf)
     })
   }
 
@@ -160,6 +161,14 @@ export class TaskReporter {
       return locks
     })
   }
+}
+
+/** Present while a retired session with locks lives beside its successor. A branch counts as its primary session. */
+function oldestSecretOf(sessions: readonly Member[]): string | undefined {
+  const secrets = sessions
+    .flatMap(({ ended, options }) => (ended ? [] : (options.offer?.secret ?? [])))
+    .map((secret) => firstSecretIn(secret) ?? secret)
+  return new Set(secrets).size > 1 ? secrets[0] : undefined
 }
 
 function heldByThread({ holds, inferredSince }: Thread): Blocked<Held> {

@@ -200,6 +200,7 @@ const calls: Shapes<SessionCall> = {
         {},
       ),
       tasks: isListOf(isTaskWait, taskLimits.perMessageMax),
+      tasksOf: isSecret,
     },
   ],
   reserve: [

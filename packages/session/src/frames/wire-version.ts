@@ -98,8 +98,12 @@ function countsInVersion7(member: NodeStatus['members'][number]): NodeStatus['me
   return { ...member, counts }
 }
 
-/** A node of 0.4.0 lists every lock. */
+/** A node of 0.4.0 lists every lock, and takes a retired session for another program. */
 function callInVersion7(call: SessionCall): SessionCall {
+  if (call.kind === 'ping' && call.tasksOf !== undefined) {
+    const { tasksOf: _, ...ping } = call
+    return ping
+  }
   if (call.kind !== 'query' || call.filter?.first === undefined) return call
   const { first: _, ...filter } = call.filter
   return { ...call, filter }

@@ -34,7 +34,7 @@ import {
   REVOKED_MAX,
   TIMEOUT_MS_MAX,
 } from '../model/limits.ts'
-import type { SessionEvent } from '../model/messages.ts'
+import type { SessionEvent, TaskReport } from '../model/messages.ts'
 import { FailoverManager } from '../route/failover.ts'
 import type { ConnectionOutput } from '../route/types.ts'
 import { Discards } from './discards.ts'
@@ -220,9 +220,13 @@ export class RoutedSession {
   }
 
   /** Tells the node which calls tasks await. An empty list says that their locks may be in this session. */
-  reportTasks(waits: readonly TaskWait[], now: Instant): void {
+  reportTasks(waits: readonly TaskWait[], now: Instant, tasksOf?: string): void {
     const rest = [...waits]
-    do this.#ping(now, rest.splice(0, taskLimits.perMessageMax))
+    do
+      this.#ping(now, {
+        tasks: rest.splice(0, taskLimits.perMessageMax),
+        ...(tasksOf && { tasksOf }),
+      })
     while (rest.length > 0)
   }
 
@@ -270,12 +274,12 @@ export class RoutedSession {
     }
   }
 
-  #ping(now: Instant, tasks?: readonly TaskWait[]): void {
+  #ping(now: Instant, report?: TaskReport): void {
     const { opened } = this.failover.conn
     if (opened === undefined || this.ended !== undefined) return
     const { limits, wallOffsetMs } = this.options
     this.#pingAt = nextPingAt(now, pingInterval(opened.leaseMs, limits), wallOffsetMs)
-    this.failover.ping(this.nextNumber(), now, this.isJoint, tasks)
+    this.failover.ping(this.nextNumber(), now, this.isJoint, report)
   }
 
   // --- events --------------------------------------------------------------------------------------

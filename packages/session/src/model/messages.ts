@@ -161,6 +161,8 @@ export type SessionCall =
       readonly isJoint?: boolean
       /** Calls of this session that tasks with locks await. */
       readonly tasks?: readonly TaskWait[]
+      /** With `tasks`: the secret of the program's oldest session, while it has several. Their locks count together. */
+      readonly tasksOf?: string
       /**
        * Asks for the lease of the program's session on another connection to this node, by its name in `opened`.
        */
@@ -175,6 +177,9 @@ export type SessionCall =
    * `isLoss`, for the node's metrics: the client has given up locks, as at the end of its lease.
    */
   | { readonly kind: 'close'; readonly call: number; readonly isLoss?: boolean }
+
+/** What a ping tells of the program's tasks. */
+export type TaskReport = Pick<Extract<SessionCall, { readonly kind: 'ping' }>, 'tasks' | 'tasksOf'>
 
 /** Calls that the session makes by itself. */
 export type OwnCall = Extract<

@@ -15,7 +15,6 @@
  * - C4: Calls keep their order: those in the ledger first, then those made during the failover.
  */
 
-import type { TaskWait } from '@holdfast/lock-engine/internal'
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
 import type { Asked, CompletionEvent, Event } from '../contract/session-types.ts'
 import { toEnd } from '../ledger/completions.ts'
@@ -23,7 +22,7 @@ import { Ledger, type OpenCall } from '../ledger/ledger.ts'
 import { Scheduler } from '../ledger/scheduler.ts'
 import { type CallSink, Sender } from '../ledger/trees.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
-import type { SessionCall, SessionEvent } from '../model/messages.ts'
+import type { SessionCall, SessionEvent, TaskReport } from '../model/messages.ts'
 import { textOfOffer } from '../model/offer.ts'
 import { Closing } from './closing.ts'
 import { type Goal, NextNode } from './next-node.ts'
@@ -174,9 +173,9 @@ export class FailoverManager implements CallSink {
     else this.scheduler.put(this.sender, open, now) // C4
   }
 
-  ping(call: number, now: Instant, isJoint = false, tasks?: readonly TaskWait[]): void {
+  ping(call: number, now: Instant, isJoint = false, report?: TaskReport): void {
     this.#timeout.beforePing(this.conn, now)
-    this.conn.ping(now, call, isJoint, tasks)
+    this.conn.ping(now, call, isJoint, report)
     this.next.onPing(now)
     const isBusy = this.next.isWorthStandby(this.ledger.isEmpty, now)
     const isNeeded = !this.#isPinned && (isBusy || this.#options.isRelied?.() === true)

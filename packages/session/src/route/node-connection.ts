@@ -5,10 +5,9 @@
  * may be sent but unread. The node answers pings in order, so each pong acknowledges the calls before its
  * ping. A call that is waiting for its lock has been read, and delays no other.
  */
-import type { TaskWait } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Event, Opened } from '../contract/session-types.ts'
-import type { SessionCall } from '../model/messages.ts'
+import type { SessionCall, TaskReport } from '../model/messages.ts'
 import { SessionLease } from './session-lease.ts'
 import { type Connection, OWN_CALL, type Put } from './types.ts'
 
@@ -71,7 +70,7 @@ export class NodeConnection {
     return this.sent - this.#pinged >= this.window / PINGS_PER_WINDOW
   }
 
-  ping(now: Instant, call: number = OWN_CALL, isJoint = false, tasks?: readonly TaskWait[]): void {
+  ping(now: Instant, call: number = OWN_CALL, isJoint = false, report?: TaskReport): void {
     if (this.end !== undefined) return
     // Round down, because a later send time would extend the lease.
     const sent = Math.floor(now)
@@ -83,7 +82,7 @@ export class NodeConnection {
       call,
       sent,
       ...(isJoint && { isJoint }),
-      ...(tasks && { tasks }),
+      ...report,
       ...(timeoutMs && { timeoutMs }),
       ...(renews && { renews }),
     })

@@ -30,10 +30,9 @@ export class Pings {
 
   answer(open: OpenSession, ping: Ping, now: Instant): SessionEvent {
     const { session, branchOf, id } = open
-    const { call, sent, isJoint, tasks, renews, timeoutMs = 0 } = ping
+    const { call, sent, isJoint, renews, timeoutMs = 0 } = ping
     const [lifetimes, program] = [this.#lifetimes, branchOf ?? id]
-    if (program !== undefined && tasks)
-      this.#context.engine.handle({ kind: 'session-tasks', session, program, waits: tasks }, now)
+    if (program !== undefined) this.#noteTasks(session, program, ping, now)
     if (program !== undefined && isJoint)
       this.#context.engine.handle({ kind: 'session-joint', session, program }, now)
     const renewed = renews ? lifetimes.renewedBy(renews, now) : open
@@ -56,6 +55,14 @@ export class Pings {
     if (!extension) return pong
     const forMs = lifetimes.forClients(extension.forMs)
     return extension.isRegistered ? { ...pong, extendedMs: forMs } : { ...pong, offeredMs: forMs }
+  }
+
+  /** Only its own program knows the secret of a session, so no other can claim its locks. */
+  #noteTasks(session: number, own: string, { tasks, tasksOf }: Ping, now: Instant): void {
+    if (tasks === undefined) return
+    const { engine, idOf } = this.#context
+    const program = (tasksOf === undefined ? undefined : idOf?.(tasksOf)) ?? own
+    engine.handle({ kind: 'session-tasks', session, program, waits: tasks }, now)
   }
 
   /** True while the names of silent or lost nodes are closed. A member that joins or leaves in order closes none for long. */

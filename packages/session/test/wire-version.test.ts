@@ -121,6 +121,13 @@ test.each([7, 8])('a node of version %i gets only the filter that it knows', (ve
   expect(filter).toEqual(version === 7 ? {} : { first: 1 })
 })
 
+test.each([7, 8])('a node of version %i gets only the report of tasks that it knows', (version) => {
+  const client = new wire.PeerVersion()
+  client.heardEvent({ ...pong, version })
+  const { tasks, tasksOf } = client.callFor({ ...ping, tasks: [], tasksOf: 'a-secret' })
+  expect([tasks, tasksOf]).toEqual([[], version === 7 ? undefined : 'a-secret'])
+})
+
 test.each([7, 8])('a client of version %i gets only the counts that it knows', (version) => {
   const node = new wire.PeerVersion()
   node.heardCall({ ...ping, version })

@@ -90,6 +90,29 @@ test('embed takes the option', async () => {
   expect(await cross([cluster, cluster])).toEqual(ONE_VICTIM)
 })
 
+test('a cycle may span a session that a drain has retired, and its successor', async () => {
+  const store = sqlite(join(await folderOfTest(), 'holdfast.db'))
+  await using cluster = await embed({ ...common, ...ON, store })
+  await using operator = await embed({ ...common, store })
+  await operator.ready()
+  const [space, both] = [cluster.lockspace('s'), Promise.withResolvers<void>()]
+  const nest = (outer: string, inner: string, onHeld: (home: unknown) => void) =>
+    space.request(outer, async ({ handle }) => {
+      onHeld(handle.home)
+      await both.promise
+      await space.request(inner, { timeoutMs: 20_000 }, () => undefined)
+    })
+  const [old, next] = [Promise.withResolvers(), Promise.withResolvers()]
+  const first = nest('a', 'b', old.resolve)
+  await old.promise
+  for (const order of ['drain', 'resume']) await operator.order(`${order} ${cluster.node}`)
+  const second = nest('b', 'a', next.resolve)
+  expect((await next.promise) === (await old.promise)).toBe(false)
+  both.resolve()
+  const ends = await Promise.allSettled([first, second])
+  expect(ends.flatMap((end) => end.reason ?? [])).toEqual(ONE_VICTIM)
+})
+
 test('any node lists what a task holds, also after its session has moved', async () => {
   const [program, operator] = [await connectTo(nodes[2].address), await connectTo(nodes[0].address)]
   void cross([program], ['own'])

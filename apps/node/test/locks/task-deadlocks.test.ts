@@ -105,7 +105,10 @@ test('a cycle may span a session that a drain has retired, and its successor', a
   const [old, next] = [Promise.withResolvers(), Promise.withResolvers()]
   const first = nest('a', 'b', old.resolve)
   await old.promise
-  for (const order of ['drain', 'resume']) await operator.order(`${order} ${cluster.node}`)
+  const { node } = cluster
+  const retired = new Promise((resolve) => cluster.onLeaving(resolve))
+  await Promise.all([operator.order(`drain ${node}`), retired])
+  await operator.order(`resume ${node}`)
   const second = nest('b', 'a', next.resolve)
   expect((await next.promise) === (await old.promise)).toBe(false)
   both.resolve()

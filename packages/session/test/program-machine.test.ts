@@ -44,9 +44,11 @@ test('sessions that end soon one after the other are opened with longer and long
 })
 
 test.each([
-  ['before its first pong', false],
-  ['while it reopens lockspaces', true],
-])('a program that stalls %s dials again, and fails no call', (_, hasPong) => {
+  ['stalled', 'before its first pong', false],
+  ['stalled', 'while it reopens lockspaces', true],
+  ['authority-lost', 'before its first pong', false],
+  ['authority-lost', 'while it reopens lockspaces', true],
+])('after the end %s %s, a program dials again, and fails no call', (reason, _, hasPong) => {
   const program = newProgram()
   program.primary.want()
   program.review(0)
@@ -54,26 +56,10 @@ test.each([
   tell(session, { kind: 'opened', session: 'n1/1', node: 'n1', leaseMs: 6_000 })
   if (hasPong) tell(session, { ...session.drain().at(-1).call, kind: 'pong', authorityMs: 3_000 })
   program.outputs.length = 0
-  session.handle({ kind: 'tick' }, 14_000)
+  if (reason === 'stalled') session.handle({ kind: 'tick' }, 14_000)
+  else tell(session, { kind: 'closed', reason })
   program.review(15_000)
-  expect(session.ended.reason).toBe('stalled')
-  expect(program.outputs.filter(({ kind }) => kind !== 'reviewed')).toEqual([{ kind: 'dial' }])
-})
-
-test.each([
-  ['before its first pong', false],
-  ['while it reopens lockspaces', true],
-])('when a node loses its quorum %s, the program dials again, and fails no call', (_, hasPong) => {
-  const program = newProgram()
-  program.primary.want()
-  program.review(0)
-  const session = program.onDialed(options, undefined)
-  tell(session, { kind: 'opened', session: 'n1/1', node: 'n1', leaseMs: 6_000 })
-  if (hasPong) tell(session, { ...session.drain().at(-1).call, kind: 'pong', authorityMs: 3_000 })
-  program.outputs.length = 0
-  tell(session, { kind: 'closed', reason: 'authority-lost' })
-  program.review(1_000)
-  expect(session.ended.reason).toBe('authority-lost')
+  expect(session.ended.reason).toBe(reason)
   expect(program.outputs.filter(({ kind }) => kind !== 'reviewed')).toEqual([{ kind: 'dial' }])
 })
 

@@ -128,16 +128,21 @@ export class NodeParts {
   }
 
   #createPersistentLocks(): PersistentLocks {
-    return new PersistentLocks({
-      self: this.self.node,
-      engine: this.engine,
-      reservations: this.locks.reservations,
-      view: () => this.membership.view,
-      session: (session) => this.sessionManager.get(session),
-      programOf: (session) => this.sessionManager.programOf(session),
-      isMoving: (session) => (this.routes.table.get(session)?.phase ?? 'serving') !== 'serving',
-      notify: (session, event, now) => this.sessionManager.notify(session, event, now),
-    })
+    const savedIn = this.record.saved && this.record.view
+    return new PersistentLocks(
+      {
+        self: this.self.node,
+        engine: this.engine,
+        reservations: this.locks.reservations,
+        view: () => this.membership.view,
+        isRestored: () => this.restart.restoring.isOver,
+        session: (session) => this.sessionManager.get(session),
+        programOf: (session) => this.sessionManager.programOf(session),
+        isMoving: (session) => (this.routes.table.get(session)?.phase ?? 'serving') !== 'serving',
+        notify: (session, event, now) => this.sessionManager.notify(session, event, now),
+      },
+      savedIn,
+    )
   }
 
   #createRoutes(): Routes {

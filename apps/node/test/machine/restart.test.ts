@@ -224,6 +224,65 @@ test('a persistent lock becomes an orphan when its program closes before its rep
   expect(orphansIn(cluster)).toBe(1)
 })
 
+/** A node of 0.4.0 saves a program's persistent locks, which have no reservations, and restarts as today's. */
+function upgraded(prepare: (cluster: MachineCluster) => void = () => undefined) {
+  const cluster = new MachineCluster(['n1'], {}, { protocols: { oldest: 2, newest: 3 } })
+  cluster.start('n1')
+  cluster.ready()
+  const holder = new Program(cluster, ['n1'], 10_000)
+  holder.take(1, 'estate', { persistent: true })
+  prepare(cluster)
+  stop(cluster)
+  holder.isFrozen = true
+  cluster.protocols = undefined
+  startAgain(cluster)
+  return { cluster, holder }
+}
+
+test.each(['confirm', 'reclaim'])(
+  'K7: a program that attaches just before the end of the wait, and dies at %s, leaves its orphan',
+  (last) => {
+    const { cluster, holder } = upgraded()
+    cluster.run(8_500)
+    holder.isFrozen = false
+    holder.breaksAt = ({ kind }) => {
+      holder.isFrozen ||= kind === last
+      return holder.isFrozen
+    }
+    cluster.runUntil(() => holder.isFrozen)
+    cluster.runUntil(() => hasRecovered(cluster), 30_000)
+    expect(cluster.machine('n1').engine.held()).toMatchObject([
+      { resource: { name: 'estate' }, orphan: true },
+    ])
+  },
+)
+
+test('K7: a program that never ends its late failover does not keep the node closed', () => {
+  const { cluster, holder } = upgraded()
+  cluster.run(8_500)
+  holder.isFrozen = false
+  holder.breaksAt = ({ kind }) => kind === 'confirm'
+  cluster.runUntil(() => hasRecovered(cluster), 150_000)
+  expect(holder.moves).toBe(0)
+})
+
+test('the orphans that 0.4.0 has saved get reservations, like all others', () => {
+  const { cluster } = upgraded((old) => old.call('n1', leaveOrphans(old, 2), { kind: 'close' }))
+  cluster.run(12_000)
+  for (const end of [stop, () => cluster.crash('n1')]) {
+    expect(cluster.machine('n1').reservationCount).toBe(3)
+    end(cluster)
+    startAgain(cluster)
+    cluster.run(12_000)
+    const listed = cluster.machine('n1').engine.locks(10)
+    expect(listed.map(({ resource }) => resource.name).sort()).toEqual([
+      'estate',
+      'left-1',
+      'left-2',
+    ])
+  }
+})
+
 test('a program that comes back leaves no orphan, also when the node waits in vain for another one', () => {
   const { cluster, holder } = held()
   const other = new Program(cluster, ['n1'])

@@ -36,6 +36,8 @@ interface Context {
   readonly engine: LockEngine
   readonly reservations: Reservations
   view(): View | undefined
+  /** False while a single node may still make orphans of what it has saved. */
+  isRestored(): boolean
   session(session: number): OpenSession | undefined
   programOf(session: number): OpenSession['program'] | undefined
   /** True while the session fails over, and repeats its calls. */
@@ -91,12 +93,14 @@ export class PersistentLocks {
   readonly #later = new Set<Job>()
   #retryAt: Instant | undefined
   #ids = 0
-  #wasMixed = false
+  #wasMixed: boolean
   /** The uncommitted reservations of orphans from before the upgrade. */
   readonly #unbacked: AttachedItem[] = []
 
-  constructor(node: Context) {
+  /** `savedIn`: the view in which a single node has saved the locks that it restores. */
+  constructor(node: Context, savedIn: Pick<View, 'protocol'> | undefined) {
     this.#node = node
+    this.#wasMixed = savedIn !== undefined && !isUpgraded(savedIn)
   }
 
   /** Gives a call to the engine, unless its result could not be backed (Y2). */
@@ -211,8 +215,8 @@ export class PersistentLocks {
 
   /** Once no member can run 0.4.0, backs the locks from before. */
   #findOlderLocks(): void {
-    const { engine, view, programOf } = this.#node
-    const isMixed = !isUpgraded(view() ?? { protocol: 0 })
+    const { engine, view, programOf, isRestored } = this.#node
+    const isMixed = !isUpgraded(view() ?? { protocol: 0 }) || (this.#wasMixed && !isRestored())
     const older = this.#wasMixed && !isMixed ? engine.reserved.lasting() : []
     this.#wasMixed = isMixed
     for (const { session, lock, orphan } of older) {

@@ -9,13 +9,13 @@
  */
 import type { LockEngine } from '@holdfast/lock-engine'
 import type { SavedLock } from '@holdfast/lock-engine/internal'
-import type { View } from '@holdfast/membership'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
 import { isAlone } from '../model/engine-view.ts'
 import type { SessionNumber } from '../model/inputs.ts'
 import type { NodeMachineOptions } from '../model/options.ts'
 import type { Reservations } from '../reservations/reservations.ts'
+import { MOVE_MS_MAX } from '../routes/move-timeout.ts'
 import type { Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
 import type { SessionManager } from '../sessions/session-manager.ts'
@@ -58,6 +58,8 @@ export class Restoring {
   /** Their persistent locks become orphans if these saved sessions do not return (K7). */
   readonly #withPersistentLocks = new Map<string, readonly [SessionNumber, SavedProgram]>()
   #keptUntil: Instant | undefined
+  /** True while such a session fails over after `#keptUntil`, and so may still die without a reclaim. */
+  #awaitsFailover = false
 
   constructor(node: RestartParts, { markedAt, timeOfDay, membership }: NodeMachineOptions) {
     const own = node.record.saved && inFormat2(node.record.saved)
@@ -157,23 +159,34 @@ export class Restoring {
     if (this.isOver) return
     this.#keptUntil ??= now + this.#keptMs // K2
     if (now < this.#keptUntil) return
+    this.#awaitsFailover = now < this.#keptUntil + MOVE_MS_MAX && this.#mayReclaim() // K7
+    if (this.#awaitsFailover) return
     this.#orphanPersistentLocks()
     this.waitsFullLease = false
     this.awaited.clear()
     // Only a single-node cluster can restore saved state. After a slow start, only the record has a view yet.
     const { record } = this.#node
-    if (isAlone((record.membership as { view?: View } | undefined)?.view, this.#self)) return
+    if (isAlone(record.view, this.#self)) return
     this.#steps = []
     record.carried.dropAll()
   }
 
+  #mayReclaim(): boolean {
+    const { table } = this.#node.routes
+    return this.#withPersistentLocks
+      .keys()
+      .some((id) => this.awaited.has(id) && !table.ofId(id).every(cannotReclaim))
+  }
+
   /** How much longer a lease from the previous incarnation may be valid. */
   leftMs(now: Instant): Millis {
-    return this.isOver ? 0 : Math.ceil((this.#keptUntil ?? now + this.#keptMs) - now)
+    return this.isOver ? 0 : Math.max(0, Math.ceil((this.#keptUntil ?? now + this.#keptMs) - now))
   }
 
   deadline(): Instant | undefined {
-    return this.waitsFullLease || this.awaited.size > 0 ? this.#keptUntil : undefined
+    if (this.#keptUntil === undefined || !(this.waitsFullLease || this.awaited.size > 0))
+      return undefined
+    return this.#keptUntil + (this.#awaitsFailover ? MOVE_MS_MAX : 0)
   }
 }
 

@@ -25,7 +25,7 @@
  * - K6: A purged or adopted orphan never reappears. So the node accepts no lock calls after saving, only a
  *   graceful shutdown adds orphans to the disk, and a restored one leaves it before any session learns of its end.
  * - K7: A saved session's persistent locks become orphans only once `keptMs` has elapsed and no route can
- *   reclaim them.
+ *   reclaim them. The node grants nothing until then, so a program that dies in a late failover leaves them, too.
  *
  * The next incarnation must find this record or its restart file (`host/restart-file.ts`). A new container
  * may have lost both, so a node with an empty data directory also waits if the directories for restart files are less
@@ -33,7 +33,7 @@
  * restart file, and cannot detect a stale copy of its data directory.
  */
 import { isSavedSession, isSavedValue, savedLocksMax } from '@holdfast/lock-engine'
-import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
+import { ORDERED_PROMISE_MAX, type View } from '@holdfast/membership'
 import { type DurableRecord, isAttachedItem } from '@holdfast/membership/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
 import {
@@ -149,6 +149,11 @@ export class SavedRecord implements Disk {
 
   get membership(): unknown {
     return this.#membership
+  }
+
+  /** The newest view that the record has. */
+  get view(): View | undefined {
+    return (this.#membership as DurableRecord | undefined)?.view
   }
 
   get saved(): Saved | undefined {

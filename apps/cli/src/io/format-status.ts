@@ -16,7 +16,7 @@ export function formatStatus(status: NodeStatus, paint: Paint): string {
   const answers = (status.missing ?? []).map(({ node, answer }) => `${node}: ${answer}`)
   return [
     table,
-    paint.dim(summaryOf(status)),
+    ...summaryOf(status).map(paint.dim),
     ...storeLines(status),
     ...answers,
     ...adviceOf(status, paint),
@@ -51,12 +51,21 @@ function missingRows({ members: all, missing = [] }: NodeStatus): Rows {
     .map(({ node, votes, address }) => [node, '', 'away', String(votes), address])
 }
 
-function summaryOf({ node, state, epoch, active, votes, release, store }: NodeStatus): string {
+function summaryOf({
+  node,
+  state,
+  epoch,
+  active,
+  votes,
+  release,
+  store,
+}: NodeStatus): readonly string[] {
   const view =
     epoch === 0 ? 'no view yet' : `view ${epoch}, ${active ? 'active' : 'not active yet'}`
   const runs = release === undefined ? '' : ` and runs release ${release}`
   const asked = `asked ${node}, which is ${state}${runs}`
-  return [view, ...(votes === undefined || store ? [] : describeVotes(votes)), asked].join('; ')
+  const ofVotes = votes === undefined || store ? [] : [describeVotes(votes).join('; ')]
+  return [`${view}; ${asked}`, ...ofVotes]
 }
 
 function describeVotes({

@@ -5,6 +5,7 @@ import { inspect } from 'node:util'
 const { checkout, name, addresses, token, node } = JSON.parse(process.argv[2])
 const load = (folder: string) => import(`${checkout}/${folder}/src/index.ts`)
 const { connect, counter, handOver, redeem } = await load('packages/client')
+const { runOnce } = await import(`${checkout}/packages/client/src/recipes/index.ts`)
 
 // A failed trial shows these notes, which tell a bug from a machine that is short of CPU time.
 const note = (text: string) => process.connected && process.send({ note: `${name} ${text}` })
@@ -76,6 +77,13 @@ const calls = {
     return handOver(lock, { withinMs: 3_600_000 })
   },
   redeem: async ({ resource, ticket }) => use(resource, await redeem(space, ticket), delay(1)),
+  /** Resolves with true if the job has run. */
+  runOnce: (job: string) =>
+    runOnce(space, job, () => undefined, {
+      atLeastMs: 3_600_000,
+      leaveMark: true,
+      returnEarly: true,
+    }),
   async finish() {
     isStopping = true
     stop.resolve()

@@ -128,8 +128,12 @@ async function steps({ nodes, restart, work, released, old, hasTimeout, store })
   }
 }
 
-async function upgrade(trial, released: string, startNode, settings): Promise<void> {
-  const nodes = await Promise.all(settings.map((one) => startNode(trial, released, one)))
+async function upgrade(trial, released: string, startNode, given): Promise<void> {
+  const settings = given.map(({ lacksDirectory: _, ...one }) => one)
+  const first = given.map(({ lacksDirectory, dataDir, ...one }) =>
+    lacksDirectory || !dataDir ? one : { ...one, dataDir },
+  )
+  const nodes = await Promise.all(first.map((one) => startNode(trial, released, one)))
   const addresses = settings.map(({ port }) => addressOf(port))
   const client = (name: string, checkout: string) =>
     startProgram(trial, { name, checkout, addresses })
@@ -154,6 +158,7 @@ async function upgrade(trial, released: string, startNode, settings): Promise<vo
       const resource = `ticket/${tickets.length}`
       tickets.push({ resource, ticket: await giver.call('handOver', resource) })
       await old.call('wait', [resource])
+      expect(await giver.call('runOnce', `job-of-${resource}`)).toBe(true)
     }
     for (const { name } of replicas) await current.call('wait', locksOf(name))
     await work()
@@ -161,6 +166,11 @@ async function upgrade(trial, released: string, startNode, settings): Promise<vo
     await nodes[at].stop()
     nodes[at] = await startNode(trial, checkout, settings[at])
     trial.note(`node ${at} is back`)
+    // The new disk gets its vote by a later view.
+    if (given[at].lacksDirectory)
+      await expect
+        .poll(() => holdfast(settings[at].port, 'members'))
+        .toContain('3 of 3 votes heard')
   }
 
   const hasTimeout = (await holdfast(settings[0].port, 'timing')).includes('sessionTimeoutMs')
@@ -168,6 +178,9 @@ async function upgrade(trial, released: string, startNode, settings): Promise<vo
   await work()
 
   await redeemAll()
+  for (const { resource } of tickets)
+    for (const { call } of [old, current])
+      expect(await call('runOnce', `job-of-${resource}`), `the marker of ${resource}`).toBe(false)
   const programs = [old, current, ...nodes.filter((node) => node.call)]
   await Promise.all(programs.map(({ call }) => call('finish')))
   expect(trial.holds.filter(({ isInvalid }) => isInvalid)).toEqual([])
@@ -262,6 +275,8 @@ describe.runIf(isOnDemand && hasCommit(RELEASE))(
       needs('initdb')(`${kind} on PostgreSQL`, trialOf(startNode, postgres))
       needs('etcd', 'openssl')(`${kind} on etcd`, trialOf(startNode, etcd))
     }
+    const inMemory = async () => (await voters()).map((one) => ({ ...one, lacksDirectory: true }))
+    needs()('replicas that had no directory', trialOf(NODES.replicas, inMemory))
     needs('ip')('replicas with TLS between them', trialOf(NODES.replicas, withTls))
     const newRole = () => onKubernetes('holdfast holdfast.tickets')
     const oldRole = () => onKubernetes('holdfast')

@@ -26,6 +26,13 @@ test('a session without an extension hangs up at once', () => {
   expect([bench.take(), bench.machine.deadline()]).toEqual([['1 close', '1 hang-up'], undefined])
 })
 
+test('a close with a persistent lock does not fail over, which would cost its orphan', () => {
+  const bench = holding()
+  bench.hold({ persistent: true })
+  bench.put({ kind: 'close' })
+  expect([bench.take(), bench.machine.deadline()]).toEqual([['1 close', '1 hang-up'], undefined])
+})
+
 test('an acknowledged close goes to no other node', () => {
   const bench = closed()
   bench.event(1, ACK)

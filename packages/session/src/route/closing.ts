@@ -4,7 +4,8 @@
  *
  *     close ── no answer ──► attach, confirm, close at another node ──► closed
  *
- * The program has been notified of the end before (C3).
+ * The program has been notified of the end before (C3). A session with persistent locks never takes this way, because
+ * its old node would forget them instead of keeping their orphans.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { NextNode } from './next-node.ts'
@@ -50,10 +51,10 @@ export class Closing {
   /** A session ends without a reading of the clock. So a tick is due at `recently`, and starts the timers. */
   begin(
     { conn, next }: { readonly conn: NodeConnection; readonly next: NextNode },
-    how: { readonly close: boolean; readonly isLoss: boolean },
+    how: Readonly<Record<'close' | 'isLoss' | 'leavesOrphans', boolean>>,
     recently: Instant,
   ): void {
-    this.#isOver = !how.close || !mayBeAwaited(conn, recently)
+    this.#isOver = !how.close || how.leavesOrphans || !mayBeAwaited(conn, recently)
     this.#conn = conn
     this.#answerAt = recently
     if (this.#isOver) conn.hangUp(how)

@@ -75,6 +75,8 @@ export class FailoverManager implements CallSink {
   #wantsStandby: boolean
   #watchedAt: Instant = 0
   #closing: Closing | undefined
+  /** True if the session has ended with a persistent lock. */
+  #leavesOrphans = false
 
   constructor(options: FailoverOptions, owner: FailoverOwner) {
     const { limits, first } = options
@@ -467,6 +469,8 @@ export class FailoverManager implements CallSink {
   /** Takes no further event, and begins no failover. The connections stay open until `end`. */
   halt(): void {
     this.#phase = 'over'
+    for (const { rare } of this.ledger.locks.each())
+      this.#leavesOrphans ||= rare?.persistent === true
     this.#shared?.halt()
   }
 
@@ -475,6 +479,6 @@ export class FailoverManager implements CallSink {
     this.halt()
     const attach = (other: NodeConnection): void => this.#sendAttach(other, 0)
     this.#closing = new Closing({ put: this.#owner.put, attach })
-    this.#closing.begin(this, how, this.#watchedAt)
+    this.#closing.begin(this, { ...how, leavesOrphans: this.#leavesOrphans }, this.#watchedAt)
   }
 }

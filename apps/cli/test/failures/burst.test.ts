@@ -23,7 +23,8 @@ onDemand.each([
   ['request', 'timeout-signal', 1_300],
   ['request', 'child', 700],
   ['enqueue', 'plain', 700],
-  ['adopt', 'plain', 700],
+  // The keepalive thread adds about 135 MiB here.
+  ['adopt', 'plain', 800],
   // The program holds 250,000 locks before its burst.
   ['convert', 'plain', 1_100],
   ['unlock', 'plain', 800],

@@ -102,8 +102,11 @@ describe.runIf(isOnDemand && Object.values(RELEASES).every(hasCommit)).each(Obje
       if (kind === 'store') {
         const { stdout, stderr } = await late.ended
         expect(inOneLine(stdout + stderr)).toContain('the record in the store has format 3')
-      } else
-        await Promise.all([late.said(refusal), Promise.any(news.map(({ said }) => said(refusal)))])
+      } else {
+        // It may also learn of the cluster's view before its dial is refused, and end by itself.
+        const isRefused = [late.said(refusal), Promise.any(news.map(({ said }) => said(refusal)))]
+        await Promise.any([Promise.all(isRefused), late.said('the cluster speaks version')])
+      }
       expect([lock.held, (await cluster.status()).members.length]).toEqual([true, 2])
     })
 

@@ -16,7 +16,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'slow-start-drops-orphans',
     file: `${restart}/restoring.ts`,
-    find: 'isAlone((record.membership as { view?: View } | undefined)?.view, this.#self)',
+    find: 'isAlone(record.view, this.#self)',
     replace: 'this.#node.isAlone()',
     note: 'a start that outlasts its wait for sessions restores nothing',
     schedule: 'early-ends-alone',

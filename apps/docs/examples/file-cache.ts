@@ -30,7 +30,7 @@ const notes = lockedCache(cluster.lockspace('files'), folder, {
 })
 
 for await (const line of createInterface({ input: process.stdin })) {
-  if (line === '') await notes.read(({ text }) => console.log(text))
+  if (line === '') console.log(await notes.read(({ text }) => text))
   else
     await notes.write((value) => {
       value.text += `${line}\n`

@@ -166,6 +166,10 @@ export const EXEMPTIONS = {
     'a load balancer that picks nodes at random',
     ({ mustOutlastOutage, wasTried }) => wasTried && mustOutlastOutage(),
   ),
+  'node-stays-full': when<{ locks: number; locksMax: number | undefined }>(
+    'then `LockQuotaError`',
+    ({ locks, locksMax }) => locksMax !== undefined && locks >= locksMax,
+  ),
   'disk-spared': when<{ couldFoundAnew: boolean }>(
     'All initial voters lose their disks',
     ({ couldFoundAnew }) => couldFoundAnew,

@@ -1,3 +1,4 @@
+import type { WorldNode } from '../base/world-node.ts'
 import { Violation } from '../checkers/checker.ts'
 import type { Workload } from '../client/behaviours/workload.ts'
 import type { Client, ClientBehaviour, ClientLock } from '../client/contract.ts'
@@ -13,15 +14,25 @@ export function probeService(world: World): void {
     const client = world.visit(node, probe.name, probe)
     return { node, probe, client }
   })
-  const missing = (): string | undefined => probes.find(({ probe }) => !probe.served)?.node.name
+  const { boundMs, locksMax } = world.options
+  const end = world.simulation.now + boundMs
+  // Clients that keep their locks, and ask again for those that are refused, can keep a small node full.
+  const staysFull = ({ machine }: WorldNode): boolean =>
+    world.simulation.now >= end &&
+    world.isExempt('node-stays-full', { locks: machine?.engine.lockCount ?? 0, locksMax })
+  const missing = (): string | undefined =>
+    probes.find(({ probe, node }) => !probe.served && !staysFull(node))?.node.name
   within(
     world,
-    world.options.boundMs,
+    boundMs,
     missing,
     (node) =>
       new Violation('service-returns', `a fresh lock was not granted at ${node} after all healed`),
   )
-  for (const { client } of probes) client.close()
+  for (const { probe, client } of probes) {
+    probe.stop()
+    client.close()
+  }
 }
 
 interface Probe extends Workload {
@@ -31,6 +42,7 @@ interface Probe extends Workload {
 
 function createProbe(world: World, name: string): Probe {
   let served = false
+  let isStopped = false
   const requestLock = (client: Client): void =>
     void client.request({
       resource: { space: 'probe', name },
@@ -49,14 +61,16 @@ function createProbe(world: World, name: string): Probe {
     // A node that is leaving refuses the request. It comes back as a new incarnation.
     onDenied: (client) => client.later(50, () => requestLock(client)),
     onEnded(client) {
-      if (!served) world.redial(client)
+      if (!served && !isStopped) world.redial(client)
     },
   }
   return {
     ...behaviour,
     name,
     settle: () => undefined,
-    stop: () => undefined,
+    stop() {
+      isStopped = true
+    },
     get served(): boolean {
       return served
     },

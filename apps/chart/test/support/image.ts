@@ -52,7 +52,13 @@ export async function buildImage(): Promise<Image> {
 
 async function buildBase(): Promise<void> {
   if (!existsSync(DEBIAN)) {
-    await run(['debootstrap', '--variant=minbase', 'bookworm', join(BUILD, 'debian')])
+    await run([
+      'debootstrap',
+      '--variant=minbase',
+      '--include=libatomic1',
+      'bookworm',
+      join(BUILD, 'debian'),
+    ])
     await run(['mv', join(BUILD, 'debian'), DEBIAN])
   }
   const container = await buildah('from scratch')

@@ -67,8 +67,12 @@ function note(harm: 'lost' | 'failed'): void {
   if (!isStopping) appendFileSync(join(folder, 'harm'), `${harm} ${name}\n`)
 }
 
-const { signal } = await space.acquire(name, { timeoutMs: 600_000 })
-void once(signal, 'abort').then(() => note('lost'))
+const own = await space.acquire(name, { timeoutMs: 600_000 })
+void once(own.signal, 'abort').then(() => {
+  note('lost')
+  // A shutdown waits for this.
+  own.release()
+})
 process.on('SIGUSR2', () => {
   for (let count = 0; count < 100; count += 1)
     space.acquire(`${name}/leak/${count}`).catch(() => note('failed'))

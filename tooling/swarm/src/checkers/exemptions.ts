@@ -170,6 +170,10 @@ export const EXEMPTIONS = {
     'then `LockQuotaError`',
     ({ locks, locksMax }) => locksMax !== undefined && locks >= locksMax,
   ),
+  'leave-spared': when<{ needsLostDisk: boolean; hasLatePackets: boolean }>(
+    'A late packet from a lost disk',
+    ({ needsLostDisk, hasLatePackets }) => needsLostDisk && hasLatePackets,
+  ),
   'disk-spared': when<{ couldFoundAnew: boolean }>(
     'All initial voters lose their disks',
     ({ couldFoundAnew }) => couldFoundAnew,

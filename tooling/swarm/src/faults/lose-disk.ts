@@ -1,5 +1,6 @@
 import type { View } from '@holdfast/membership'
 import type { Epoch, NodeName } from '@holdfast/primitives'
+import type { FaultName } from '../base/fault-names.ts'
 import type { WorldNode } from '../base/world-node.ts'
 import type { World } from '../world/world.ts'
 
@@ -35,6 +36,21 @@ function votersWithLog({ nodes }: World, view: View, victim: WorldNode): readonl
     return node !== victim && header?.cluster === view.clusterId ? header.epoch : 0
   })
   return (view.formerVoters ?? []).filter(({ epoch }) => epoch >= Math.max(...epochs))
+}
+
+/** The leader polls the next voters before it drops a vote. Only a late packet can answer for a lost disk. */
+export function mayLeave(world: World, leaver: WorldNode): boolean {
+  const hasHad = (...names: readonly FaultName[]): boolean =>
+    names.some((name) => (world.counts.faults[name] ?? 0) > 0)
+  const lacksQuorum = (view: View): boolean => {
+    const voters = view.voters.filter(({ node }) => node !== leaver.name)
+    return voters.length > 0 && !hasQuorumWithout(world, { ...view, voters }, leaver)
+  }
+  const view = world.newestView()
+  return !world.isExempt('leave-spared', {
+    needsLostDisk: hasHad('lost-disk', 'replace') && view !== undefined && lacksQuorum(view),
+    hasLatePackets: hasHad('stray-datagrams', 'late-packets'),
+  })
 }
 
 /** True from the request to leave, which a view reflects only later. */

@@ -2,7 +2,7 @@
 
 import { votersShrink } from './admin-commands.ts'
 import type { Fault } from './fault.ts'
-import { mayLoseDisk } from './lose-disk.ts'
+import { mayLeave, mayLoseDisk } from './lose-disk.ts'
 
 /** The process of a node dies soon after each start, and a supervisor starts it again each time. */
 export const crashLoop: Fault = (world, random) => {
@@ -27,7 +27,9 @@ export const crashLoop: Fault = (world, random) => {
 export const retire: Fault = (world, random) => {
   const running = world.nodes.filter((node) => node.state === 'running')
   if (running.length < 2) return undefined
-  random.pick(running).give({ kind: 'leave', permanent: true })
+  const leaver = random.pick(running)
+  if (!mayLeave(world, leaver)) return undefined
+  leaver.give({ kind: 'leave', permanent: true })
   votersShrink(world)
   return () => undefined
 }

@@ -162,6 +162,10 @@ export const EXEMPTIONS = {
     'fails over with a lock that does not conflict with the orphan',
     ({ conflicts }) => !conflicts,
   ),
+  'late-request-orphans': when<{ isPersistentRequest: boolean }>(
+    'The first copy of the request reaches the master only after the program has ended',
+    ({ isPersistentRequest }) => isPersistentRequest,
+  ),
   'dial-in-turn': when<{ mustOutlastOutage(): boolean; wasTried: boolean }>(
     'a load balancer that picks nodes at random',
     ({ mustOutlastOutage, wasTried }) => wasTried && mustOutlastOutage(),

@@ -283,12 +283,16 @@ export class ClientLockTable {
    * may have succeeded without the client's knowledge.
    */
   moved(): void {
-    const { tell, now } = this.#setup
+    const { tell, now, isExempt } = this.#setup
     for (const lock of this.locks.values()) {
       if (lock.granted === undefined) this.endWait(lock)
       else tell.onReclaim(lock.belief, lock.granted)
       if (lock.pending?.kind === 'adopt') tell.onAdopting(lock.belief, 'unheard')
       if (lock.belief.mode !== undefined) tell.onMoved({ at: now(), belief: lock.belief })
+      const isPersistentRequest = lock.pending?.kind === 'request' && lock.persistent === true
+      if (!isExempt('late-request-orphans', { isPersistentRequest })) continue
+      const belief = { ...lock.belief, mode: undefined }
+      tell.onOrphan({ at: now(), belief, former: belief, certain: false, incarnation: '' })
     }
   }
 

@@ -28,6 +28,8 @@ const emptyValue: ValueBlock = { bytes: new Uint8Array(0), valid: true, sequence
 export class ReferenceTable {
   /** The calls that were queued at the last look, oldest first. */
   readonly #seen = new Set<rules.Asked>()
+  /** Their conversions have failed in this step, after its call had come. So that call is not new to them. */
+  readonly #wereConverting = new Set<Lock>()
   /** Oldest first. */
   locks: Lock[] = []
   events: Heard[] = []
@@ -281,6 +283,7 @@ export class ReferenceTable {
       lock.told = listens ? top : Math.min(lock.told, top)
     }
     for (const { pending } of this.locks) if (pending) this.#seen.add(pending.asked)
+    this.#wereConverting.clear()
     for (const resource of this.values.keys()) {
       if (!this.locks.some((lock) => lock.resource === resource)) this.values.delete(resource)
     }
@@ -292,7 +295,8 @@ export class ReferenceTable {
     const known = named?.range ?? rules.allOfIt
     const isWhole = ({ range }: rules.Pending): boolean => rules.isSame(range, rules.allOfIt)
     const newcomer = calls.find(
-      ({ asked, range }) => !this.#seen.has(asked) && !covers(known, range),
+      ({ asked, range }) =>
+        !this.#seen.has(asked) && !this.#wereConverting.has(lock) && !covers(known, range),
     )
     const stays = calls.some(({ asked }) => asked === named?.asked)
     if (top <= told && !newcomer && stays) return
@@ -390,6 +394,7 @@ export class ReferenceTable {
   #end(lock: Lock, outcome: Completion['outcome']): void {
     const { asked, demoted } = lock.pending as rules.Pending
     lock.pending = undefined
+    this.#wereConverting.add(lock)
     if (lock.granted === undefined) this.locks = this.locks.filter((one) => one !== lock)
     this.#say(lock.session, asked, { outcome, ...heldBy(lock), demoted })
   }

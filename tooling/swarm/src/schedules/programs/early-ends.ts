@@ -70,7 +70,7 @@ function endEarly(
   next(1 + random.below(3))
 }
 
-/** A single node saves. No program reaches the next starts, because a crash may lose the orphans that it adds. */
+/** A single node saves. No remote program reaches the next starts, so each saved orphan must come back. */
 const alone = inRounds({
   name: 'early-ends-alone',
   prepare: (options) => ({
@@ -87,6 +87,14 @@ const alone = inRounds({
     stage.after(3 * promiseMs, () => node.give({ kind: 'leave' }))
     stage.when(isDown, () => {
       const saved = orphansIn(node.disk.record)
+      // No cut keeps an embedded program from adopting one. The orphans beside it may then be back as placeholders.
+      let wasReached = false
+      stage.when(
+        () => (node.machine?.sessionCount ?? 0) > 0 && node.state === 'running',
+        () => {
+          wasReached = true
+        },
+      )
       const cut = (): void => {
         if (world.abandoned.has(node.name)) stage.after(promiseMs / 2, cut)
         world.clientsCutUntil = world.simulation.now + promiseMs
@@ -97,7 +105,7 @@ const alone = inRounds({
           () => {
             world.abandoned.delete(node.name)
             const left = node.machine?.engine.held().length ?? 0
-            if (left < saved)
+            if (left < saved && !wasReached)
               throw new Violation('programs', `${left} of ${saved} orphans are left`)
           },
         ),

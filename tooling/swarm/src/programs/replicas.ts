@@ -79,6 +79,7 @@ class Replica {
   readonly #faultsUntil: Instant
   #main: ReplicaThread | undefined
   #worker: NodeWorker | undefined
+  #mayBlockMs = Number.POSITIVE_INFINITY
   #failedStarts = 0
   /** Set while the node is down because of this replica. */
   #endFault: (() => void) | undefined
@@ -118,6 +119,7 @@ class Replica {
   readonly connect = async (options: ConnectOptions): Promise<Cluster> => {
     const { clocks } = clocksOf(this.#world, this.#node)
     const mayBlockMs = this.#random.pick([this.isBusy ? Infinity : 0, 7_000, 7_000])
+    this.#mayBlockMs = mayBlockMs
     const connect = { ...options, mayBlockMs, clock: createGuardedClock(clocks, clocks.wall) }
     const lazy = this.#random.chance(1, 2)
     const given = { store: lazy ? () => STORE : STORE, lazy, connect, onEvent: () => undefined }
@@ -168,7 +170,9 @@ class Replica {
       const forMs = random.below(Math.ceil(random.pick([1, 2, 5]) * checker.promiseMs))
       const others = replicasOf.get(this.#world)?.filter((one) => one !== this) ?? []
       if (others.length > 0 && random.chance(2, 3)) random.pick(others).#endWithin(forMs / 2)
-      checker.faults.add({ kind: 'outage', program: process.program, isBlock: true }, forMs)
+      // With long leases a block may exceed the program's own limit, and then costs its locks like a pause.
+      const isBlock = forMs <= this.#mayBlockMs
+      checker.faults.add({ kind: 'outage', program: process.program, isBlock }, forMs)
       process.stall(forMs, random.chance(1, 2))
       await delay(1)
     })

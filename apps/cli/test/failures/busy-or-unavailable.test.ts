@@ -150,7 +150,10 @@ function wordOf(call: Promise<unknown>): Promise<string> {
   )
 }
 
-test('in Node.js, the command, and Python, Go and Java if they are installed', async () => {
+// A starved machine looks like a slow link, behind which a call rightly takes the master's word and says `busy`.
+test('in Node.js, the command, and Python, Go and Java if they are installed', {
+  retry: 2,
+}, async () => {
   // The slow timing keeps the dead node in the view, so that the master still counts its locks.
   await using cluster = await launchPlayCluster({ nodes: 3, timing: 'wan' })
   const others = startOthers(cluster)

@@ -790,6 +790,18 @@ importers:
 
   tooling/config: {}
 
+  tooling/costs:
+    dependencies:
+      '@holdfast/client':
+        specifier: workspace:*
+        version: link:../../packages/client
+      '@holdfast/node':
+        specifier: workspace:*
+        version: link:../../apps/node
+      '@holdfast/session':
+        specifier: workspace:*
+        version: link:../../packages/session
+
   tooling/models: {}
 
   tooling/nemesis:

@@ -1,12 +1,12 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { tiersOf } from './tooling/check/src/tiers.ts'
 
 const root = import.meta.dirname
 /** In a package, Vitest runs the tests of that package. At the root, it runs all. */
 const folder = relative(root, process.cwd()).replaceAll(sep, '/') || '{packages,apps,tooling}/*'
-const exclude = process.env['EXCLUDE_TESTS']?.split(' ') ?? []
-const files = globSync(`${folder}/test/**/*.test.ts`, { cwd: root, exclude }).map((path) => ({
+const files = globSync(`${folder}/test/**/*.test.ts`, { cwd: root }).map((path) => ({
   path: path.replaceAll(sep, '/'),
   text: readFileSync(join(root, path), 'utf8'),
 }))
@@ -33,10 +33,18 @@ function projectOf({ path, text }: (typeof files)[number]): keyof typeof PROJECT
   return SELF_CONTAINED.test(path) ? 'shared' : 'isolated'
 }
 
-/** Vitest loads a file even if `--tags-filter` skips all its tests, and some files start a cluster when loaded. */
+/** A mode runs these tests. Without one, Vitest runs those of CI. */
+const TAGS_FILTERS: Record<string, string[]> = {
+  quick: ['!slow && !extended'],
+  slow: ['slow'],
+  'on-demand': [],
+}
+
+/** Vitest loads a file even if the filter skips all its tests. */
 function hasTestsFor(mode: string, text: string): boolean {
-  if (mode === 'quick') return !/^\/\/ @module-tag slow$/m.test(text)
-  return mode !== 'slow' || /@module-tag|\btags:/.test(text)
+  const tiers = tiersOf(text)
+  if (mode === 'quick' || mode === 'slow') return tiers.has(mode)
+  return mode === 'on-demand' || tiers.has('quick') || tiers.has('slow')
 }
 
 export default defineConfig(({ mode }) => ({
@@ -48,9 +56,14 @@ export default defineConfig(({ mode }) => ({
   test: {
     projects: Object.entries(PROJECTS).map(([name, options]) => {
       const own = files.filter((file) => projectOf(file) === name && hasTestsFor(mode, file.text))
-      return { extends: true, test: { name, include: own.map(({ path }) => path), ...options } }
+      const include = own.map(({ path }) => path)
+      const tagsFilter = TAGS_FILTERS[mode] ?? ['slow || !extended']
+      return { extends: true, test: { name, include, tagsFilter, ...options } }
     }),
-    tags: [{ name: 'slow', description: 'Runs in `pnpm test:slow`, not in `pnpm test`.' }],
+    tags: [
+      { name: 'slow', description: 'Runs in `pnpm test:slow`, not in `pnpm test`.' },
+      { name: 'extended', description: 'Runs in `pnpm test:extended`, not in CI.' },
+    ],
     coverage: {
       include: [`${folder}/src/**/*.ts`],
       reporter: ['text-summary', 'html', 'lcovonly'],

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -12,7 +12,7 @@ import {
 } from './support/namespace.ts'
 import { DEPLOY, needs } from './support/programs.ts'
 
-const canRun = needs(SERVER_PROGRAMS, { onDemand: true })
+const canRun = needs(SERVER_PROGRAMS)
 let server: Server
 
 beforeAll(async () => {

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { CHECKOUT, DEPLOY, folderOfTest, needs, run, words } from './support/programs.ts'
 
-needs(['systemd-analyze'], { onDemand: true })
+needs(['systemd-analyze'])
 
 const UNIT = join(DEPLOY, 'holdfast@.service')
 const setting = (key: string) =>

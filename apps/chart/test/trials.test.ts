@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** The built image, alone and in imitated pods that a real Helm has installed on a real API server. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -23,7 +23,7 @@ import { PATIENCE, Pods } from './support/pods.ts'
 import { CHECKOUT, DEPLOY, needs, run } from './support/programs.ts'
 
 const programs = [...SERVER_PROGRAMS, 'buildah', 'debootstrap', 'ip', 'curl', 'pgrep', 'python3']
-const canRun = needs(programs, { onDemand: true, root: true })
+const canRun = needs(programs, { root: true })
 let image: Image
 let server: Server
 

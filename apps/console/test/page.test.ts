@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { handOver } from '@holdfast/client'

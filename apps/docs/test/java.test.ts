@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { spawnSync } from 'node:child_process'
 import { globSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -23,15 +23,12 @@ function compile(skip: TestContext['skip']): string {
   return classes
 }
 
-test('the client for Java compiles without a warning', ({ skip }) => {
+test('the client for Java compiles without a warning', { tags: 'slow' }, ({ skip }) => {
   expect(globSync('*.class', { cwd: compile(skip) })).toContain('Puppet.class')
 })
 
-test.runIf(process.env['MODE'] === 'on-demand')(
-  'the client for Java is certified',
-  async ({ skip }) => {
-    const kit = startProgram(holdfast, ['certify', 'java', '-cp', compile(skip), 'Puppet'])
-    const code = await kit.ended
-    expect(code, kit.lines.join('\n')).toBe(0)
-  },
-)
+test('the client for Java is certified', async ({ skip }) => {
+  const kit = startProgram(holdfast, ['certify', 'java', '-cp', compile(skip), 'Puppet'])
+  const code = await kit.ended
+  expect(code, kit.lines.join('\n')).toBe(0)
+})

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
@@ -78,8 +78,8 @@ async function follow(chosen: typeof sections): Promise<Record<string, string>> 
   return Object.fromEntries(chosen.map(({ heading }, index) => [heading, parts[index]]))
 }
 
-/** `pnpm scenarios` runs this. Every address of 127.0.0.0/8 is this machine on Linux, and nowhere else. */
-test.runIf(process.platform === 'linux' && process.env['MODE'] === 'on-demand')(
+/** Every address of 127.0.0.0/8 is this machine on Linux, and nowhere else. */
+test.runIf(process.platform === 'linux')(
   'the commands of the pages do what they say, from the first node to the loss of most disks',
   async () => {
     const parts = await follow(sections.filter((section) => !isAlone(section)))
@@ -164,7 +164,9 @@ test('the pods of Kubernetes shake hands with the certificate that the manifest 
   }
 })
 
-test('the Deployment on a store has no disk, and its node takes its settings', () => {
+test('the Deployment on a store has no disk, and its node takes its settings', {
+  tags: 'slow',
+}, () => {
   const text = read('examples/deploy/kubernetes-store.yaml')
   expect(text).not.toMatch(/claim/i)
   const [{ env }] = parse(text).spec.template.spec.initContainers
@@ -179,16 +181,20 @@ test('the Deployment on a store has no disk, and its node takes its settings', (
   })
 })
 
-test.each(['n1', 'n2', 'n3'])('%s takes the settings that Compose gives it', (name) => {
-  const { services } = parse(read('examples/deploy/compose.yaml'), { merge: true })
-  const environment = { ...services[name].environment, ...tokens }
-  expect(readConfiguration({ flags: {}, environment })).toMatchObject({
-    ok: true,
-    settings: { name, advertise: `wss://${name}:7400`, peers: { length: 2 } },
-  })
-})
+test.each(['n1', 'n2', 'n3'])(
+  '%s takes the settings that Compose gives it',
+  { tags: 'slow' },
+  (name) => {
+    const { services } = parse(read('examples/deploy/compose.yaml'), { merge: true })
+    const environment = { ...services[name].environment, ...tokens }
+    expect(readConfiguration({ flags: {}, environment })).toMatchObject({
+      ok: true,
+      settings: { name, advertise: `wss://${name}:7400`, peers: { length: 2 } },
+    })
+  },
+)
 
-test('a node takes the settings of the image', () => {
+test('a node takes the settings of the image', { tags: 'slow' }, () => {
   const [, line = ''] = /^ENV (.*)$/m.exec(read('examples/deploy/Dockerfile')) ?? []
   const environment = Object.fromEntries(line.split(' ').map((pair) => pair.split('=')))
   const settings = readConfiguration({ flags: { name: 'n1' }, environment })

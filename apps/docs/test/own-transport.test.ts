@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -27,20 +27,25 @@ async function holdfast(words: readonly string[], environment = {}) {
   return { code: await program.ended, text: program.lines.join(' ').replace(/\s+/g, ' ') }
 }
 
-test('the example runs nodes, a client, the command and members over UDP', async () => {
-  const script = `#!/bin/sh\nexec "${process.execPath}" -C @holdfast/source "${MAIN}" "$@"\n`
-  mkdirSync(join(folder, 'bin'))
-  writeFileSync(join(folder, 'bin/holdfast'), script, { mode: 0o755 })
-  const example = pathOf('apps/docs/examples/own-transport/all-four.ts')
-  const program = start(example, [UDP, join(folder, 'example.db')], { PATH: join(folder, 'bin') })
-  const code = await program.ended
-  const text = program.lines.join('\n')
-  expect(text).toMatch(/lock is held.*Members: n1, n2.*are in east and west/s)
-  // That warning needs a renewal by the thread.
-  expect(text).toMatch(/HoldfastBlockWarning/)
-  expect(text).not.toMatch(/thread/)
-  expect(code).toBe(0)
-}, 120_000)
+test(
+  'the example runs nodes, a client, the command and members over UDP',
+  { tags: 'slow' },
+  async () => {
+    const script = `#!/bin/sh\nexec "${process.execPath}" -C @holdfast/source "${MAIN}" "$@"\n`
+    mkdirSync(join(folder, 'bin'))
+    writeFileSync(join(folder, 'bin/holdfast'), script, { mode: 0o755 })
+    const example = pathOf('apps/docs/examples/own-transport/all-four.ts')
+    const program = start(example, [UDP, join(folder, 'example.db')], { PATH: join(folder, 'bin') })
+    const code = await program.ended
+    const text = program.lines.join('\n')
+    expect(text).toMatch(/lock is held.*Members: n1, n2.*are in east and west/s)
+    // That warning needs a renewal by the thread.
+    expect(text).toMatch(/HoldfastBlockWarning/)
+    expect(text).not.toMatch(/thread/)
+    expect(code).toBe(0)
+  },
+  120_000,
+)
 
 test('daemons serve the commands, and a blocked client outlives its node', async () => {
   const ports = [await getPort(), await getPort(), await getPort()]

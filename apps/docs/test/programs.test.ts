@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** Each program of the page `programs.md` in several processes, one of which ends at the worst moment. */
 import { spawnSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'

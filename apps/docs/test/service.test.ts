@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** The manual's main example, as three replicas on PostgreSQL. */
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -16,7 +16,9 @@ const SERVICE = read('examples/service.mjs')
 const PATIENCE = { timeout: 90_000, interval: 100 }
 const PERIOD_MS = 2_000
 
-test('the service has at most 35 lines and two options, and the manual shows it', () => {
+test('the service has at most 35 lines and two options, and the manual shows it', {
+  tags: 'slow',
+}, () => {
   expect(SERVICE.trimEnd().split('\n').length).toBeLessThanOrEqual(35)
   expect(SERVICE.match(/\w+Ms\b/g)).toEqual(['timeoutMs', 'everyMs'])
   expect(read('guides/programs.md')).toContain(`\`\`\`js\n${SERVICE}\`\`\``)
@@ -58,7 +60,9 @@ async function startService() {
 }
 
 describe.skipIf(!hasPostgres)('three replicas (skipped without PostgreSQL)', () => {
-  test('lose no order when one leader is killed, and the next one stopped under load', async () => {
+  test('lose no order when one leader is killed, and the next one stopped under load', {
+    tags: 'slow',
+  }, async () => {
     const { database, replicas, leaderAmong, items } = await startService()
     const first = await leaderAmong(replicas)
     first.kill('SIGKILL')

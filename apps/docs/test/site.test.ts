@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** The manual's site in a real browser. */
 import getPort from 'get-port'
 import type { Page } from 'playwright-core'

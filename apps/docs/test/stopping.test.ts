@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** One stop is one stop, however often its signal arrives. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** Runs the programs that the page on systems names. A test is skipped where its program is not installed. */
 import { execFile, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'

@@ -238,7 +238,7 @@ test('a request that a leaving node refuses goes to the next one', () => {
   expect(put({ kind: 'session-ready' })).toEqual([{ kind: 'call', open }])
 })
 
-test('a program with too many open calls can still unlock', { tags: ['slow'] }, () => {
+test('a program with too many open calls can still unlock', { tags: 'slow' }, () => {
   const { say, ask } = served()
   for (let lock = 1; lock <= 100_000; lock += 1) ask(lock)
   expect(say({ kind: 'request', call: 0, lock: 0, name: 'x' })).toMatchObject([{ code: 'quota' }])

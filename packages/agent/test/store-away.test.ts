@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { randomUUID } from 'node:crypto'
 import { createNode } from '@holdfast/node'
 import { expect, test } from 'vitest'

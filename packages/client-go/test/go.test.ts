@@ -97,7 +97,7 @@ describe.skipIf(!hasGo)(
       expect(await runOnce(shared, 'run by Go', ONCE, () => undefined)).toBe(false)
     })
 
-    test.runIf(process.env['MODE'] === 'on-demand')('locks survive 20,000 goroutines', async () => {
+    test('locks survive 20,000 goroutines', { tags: 'extended' }, async () => {
       const { socket } = await stage.startAgent()
       const words = 'go test -count=1 -v -run=TestLoad . -crowd=20000 -busy=30s -derive'.split(' ')
       const output = await run(words, { ...stage.env, STAGE_AGENT: socket })

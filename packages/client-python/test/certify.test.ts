@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { folder, lacks, run, variables } from './python.ts'

@@ -1,3 +1,4 @@
+// @module-tag extended
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type SocketAgent, type Stage, startStage } from '@holdfast/cli/internal'
@@ -60,14 +61,6 @@ describe.skipIf(lacks('python3'))('with a cluster (needs python3)', () => {
       expect(await pytest(files, {}, 'pytest-3.15')).toMatch(/\d+ passed in/)
     })
 
-    describe.runIf(process.env['MODE'] === 'on-demand')('on demand', () => {
-      test.for(['busy', 'frameworks'])('passes test_%s.py', async (file, { skip }) => {
-        const output = await pytest(['-rs', `test/test_${file}.py`])
-        skip(output.includes('SKIPPED'), output.match(/needs \w+/g)?.join(', '))
-        expect(output).toMatch(/\d+ passed/)
-      })
-    })
-
     test('passes the unchanged programs with the copied file, too', async () => {
       const copy = 'pythonpath=node_modules/@holdfast/cli/examples'
       const wanted = { WANTED_MODULE: 'examples/holdfast.py' }
@@ -75,7 +68,16 @@ describe.skipIf(lacks('python3'))('with a cluster (needs python3)', () => {
     })
   })
 
-  test('each example of the README prints what its comment says', async () => {
+  test.skipIf(lacks('pytest')).for(['busy', 'frameworks'])(
+    'passes test_%s.py (needs pytest)',
+    async (file, { skip }) => {
+      const output = await pytest(['-rs', `test/test_${file}.py`])
+      skip(output.includes('SKIPPED'), output.match(/needs \w+/g)?.join(', '))
+      expect(output).toMatch(/\d+ passed/)
+    },
+  )
+
+  test('each example of the README prints what its comment says', { tags: 'slow' }, async () => {
     const page = await readFile(join(folder, 'README.md'), 'utf8')
     const examples = [...page.matchAll(/```python\n(.*?)```/gs)].map(([, text]) => text)
     expect(examples).toHaveLength(6)
@@ -85,7 +87,7 @@ describe.skipIf(lacks('python3'))('with a cluster (needs python3)', () => {
     }
   })
 
-  test('shares a semaphore with Node.js', async (context) => {
+  test('shares a semaphore with Node.js', { tags: 'slow' }, async (context) => {
     const pool = semaphore(stage.cluster.lockspace('default'), 'pool', { slots: 2 })
     const text = `
 with semaphore("pool", 2):
@@ -100,7 +102,7 @@ with semaphore("pool", 2):
     })
   })
 
-  test('shares an election with Node.js', async (context) => {
+  test('shares an election with Node.js', { tags: 'slow' }, async (context) => {
     const election = leaderElection(stage.cluster.lockspace('default'), 'boss')
     const text = `
 print(leader("boss").about)
@@ -116,7 +118,7 @@ with lead("boss", about="Python") as term:
     expect(await election.leader()).toEqual({ about: 'Python', token })
   })
 
-  test('shares jobs with Node.js', async (context) => {
+  test('shares jobs with Node.js', { tags: 'slow' }, async (context) => {
     const options = { atLeastMs: 600_000, returnEarly: true }
     const job = (name: string) => runOnce(stage.cluster.lockspace('jobs'), name, options, () => 0)
     expect(await job('a')).toBe(true)
@@ -125,9 +127,7 @@ with lead("boss", about="Python") as term:
     expect(await job('b')).toBe(false)
   })
 
-  test.concurrent('a holder whose agent is stopped trusts its lock only before the next grant', {
-    tags: 'slow',
-  }, async (context) => {
+  test.concurrent('a holder whose agent is stopped trusts its lock only before the next grant', async (context) => {
     const { env, pids } = stage.childAgents()
     const program = startPython(holder('agent-stopped'), env, context)
     await program.next()
@@ -153,7 +153,6 @@ with lead("boss", about="Python") as term:
   // The first is Patroni's report 879.
   test.for(['restart', 'kill'])(
     'holder and waiter get over the %s of their node',
-    { tags: 'slow' },
     async (fault, context) => {
       await stage.whole()
       const text = `with lock("${fault}") as held:\n  print(held.token)\n  input()\nprint("kept")`
@@ -169,7 +168,7 @@ with lead("boss", about="Python") as term:
   )
 
   // Kazoo's report 83. The majority comes back only after the answers.
-  test('time limits end while the cluster has no majority', { tags: 'slow' }, async (context) => {
+  test('time limits end while the cluster has no majority', async (context) => {
     await stage.whole()
     const text = `
 def attempt(timeout):

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { createFileStore } from '@holdfast/driver'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-/** `pnpm sweep` tries every byte. Every fourth still reaches each field of the header. */
+/** `pnpm test:extended sweep` tries every byte. Every fourth still reaches each field of the header. */
 const STEP = process.env['MODE'] === 'on-demand' ? 1 : 4
 
 let directory: string

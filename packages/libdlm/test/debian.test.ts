@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** Debian's own programs run on our libraries, unmodified, with no kernel module and no corosync. */
 import { realpathSync } from 'node:fs'
 import { join } from 'node:path'

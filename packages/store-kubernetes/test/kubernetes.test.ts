@@ -1,4 +1,4 @@
-/** The adapter on a mock. `pnpm stores` runs it on a real API server. */
+/** The adapter on a mock. `pnpm test:extended stores` runs it on a real API server. */
 import { spawnSync } from 'node:child_process'
 import { networkInterfaces } from 'node:os'
 import tls from 'node:tls'

@@ -1,4 +1,4 @@
-/** Where the ticket table is, under Roles that change. `pnpm stores` runs nodes so on a real API server. */
+/** Where the ticket table is, under Roles that change. `pnpm test:extended stores` runs nodes so on a real API server. */
 import { spawnSync } from 'node:child_process'
 import { kubernetes } from '@holdfast/store-kubernetes'
 import { beforeEach, expect, test } from 'vitest'

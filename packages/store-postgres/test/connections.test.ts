@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'

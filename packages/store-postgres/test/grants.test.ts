@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { execFileSync } from 'node:child_process'
 import {
   hasPostgres,

@@ -47,7 +47,7 @@ describe.skipIf(!hasPostgres)('with a standby (skipped where PostgreSQL is not i
     return await swap
   }
 
-  test('a write that commits succeeds, whatever the server adds', { tags: ['slow'] }, async () => {
+  test('a write that commits succeeds, whatever the server adds', { tags: 'slow' }, async () => {
     const store = await withTrigger(
       'warns',
       `RAISE WARNING 'database "postgres" must be vacuumed within 1000 transactions';
@@ -63,12 +63,12 @@ describe.skipIf(!hasPostgres)('with a standby (skipped where PostgreSQL is not i
     ['later', CANCEL, "RAISE WARNING 'first'"],
     ['silenced', CANCEL, 'SET LOCAL client_min_messages = error'],
     ['ended', END, 'NULL'],
-  ])('an interrupted wait fails: %s', { tags: ['slow'] }, async (table, interrupt, body) => {
+  ])('an interrupted wait fails: %s', { tags: 'slow' }, async (table, interrupt, body) => {
     const store = await withTrigger(table, body, '-c%20client_min_messages=error')
     expect(await outcomeAfter(interrupt, store)).toBeInstanceOf(Error)
   })
 
-  test('a cancelled wait fails in German, too', { tags: ['slow'] }, async ({ skip }) => {
+  test('a cancelled wait fails in German, too', { tags: 'slow' }, async ({ skip }) => {
     const options = '-c%20lc_messages=de_DE'
     const said = await server
       .sql('SELECT 1/0', `${server.urlOf()}?options=${options}`)

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { execFileSync, spawnSync } from 'node:child_process'
 import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer, Socket } from 'node:net'

@@ -2,6 +2,7 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join, relative, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { TEST_FILES, type Tier, tiersOf } from './tiers.ts'
 
 export const root: string = fileURLToPath(new URL('../../..', import.meta.url))
 /** Where the reporter leaves its counts. */
@@ -27,19 +28,15 @@ function count(...globs: readonly string[]): number {
 /** The clients in other languages have sources too, but npm gets none of them. */
 const published = globSync('{packages,apps}/*/src/index.ts', { cwd: root }).map(packageOf)
 const sources = count('{packages,apps}/*/src/**/*.ts')
-/** Folders that another command tests. `vitest.config.ts` reads the same variable. */
-export const excluded: readonly string[] = process.env['EXCLUDE_TESTS']?.split(' ') ?? []
-const testFiles = globSync('{packages,apps,tooling}/*/test/**/*.test.ts', {
-  cwd: root,
-  exclude: excluded,
-})
+const testFiles = globSync(TEST_FILES, { cwd: root })
 const tests = testFiles.length
-const matching = (pattern: RegExp): readonly string[] =>
-  testFiles.filter((file) => pattern.test(readFileSync(join(root, file), 'utf8')))
 
-/** The files with at least one slow test. */
-export const slowFiles: readonly string[] = matching(/@module-tag|\btags:/)
-const quickFiles = tests - matching(/^\/\/ @module-tag slow$/m).length
+/** The files with at least one test of this tier. */
+export function filesOf(tier: Tier): readonly string[] {
+  return testFiles.filter((file) => tiersOf(readFileSync(join(root, file), 'utf8')).has(tier))
+}
+
+const [quickFiles, slowFiles] = [filesOf('quick').length, filesOf('slow').length]
 
 /** Gates by the names of their tasks in `turbo.json`. */
 export type Gates = Readonly<Record<string, Gate>>
@@ -61,18 +58,8 @@ export const slowGates: Gates = {
   unused: { evidence: [['checked files', /knip looked at (\d+) files/, sources]] },
   'vitest:slow': {
     evidence: [
-      ['test files', /Test Files .*\((\d+)\)/, slowFiles.length],
-      ['passed tests', /Tests +(\d+) passed/, slowFiles.length],
-    ],
-  },
-  simulate: {
-    // The seeds give far more of each.
-    evidence: [
-      ['checked grants', /^grants +(\d+) checked/m, 6_000],
-      ['grants of ranges', /(\d+) of ranges/, 1_400],
-      ['grants of child locks', /(\d+) below others/, 1_000],
-      ['adoptions', /(\d+) adoptions/, 50],
-      ['deadlock victims', /(\d+) deadlock victims/, 100],
+      ['test files', /Test Files .*\((\d+)\)/, slowFiles],
+      ['passed tests', /Tests +(\d+) passed/, slowFiles],
     ],
   },
   faults: {

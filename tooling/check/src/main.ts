@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, globSync, readFileSync, rmSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
-import { excluded, packageOf, quickGates, REPORT, root, slowFiles, slowGates } from './gates.ts'
+import { filesOf, quickGates, REPORT, root, slowGates } from './gates.ts'
 import { addUp, describeSkips, printList, type Run } from './total.ts'
 
 const HEARTBEAT_MS = 10_000
@@ -57,14 +57,6 @@ async function runTurbo(args: readonly string[]): Promise<{ isOk: boolean; outpu
   return { isOk: code === 0, output }
 }
 
-function describeSlowTier(): readonly string[] {
-  const names = new Set(slowFiles.map((file) => packageOf(file).split('/')[1]))
-  return [
-    `the tests tagged slow, in ${slowFiles.length} files of ${[...names].sort().join(', ')}`,
-    'simulated clusters, real network faults, package checks and unused code',
-  ]
-}
-
 const [tier, ...args] = process.argv.slice(2)
 const gates = tier === 'slow' ? slowGates : quickGates
 process.chdir(root)
@@ -81,9 +73,10 @@ const runs = tasks
   .map((task) => toRun(task, output))
 const tests = existsSync(REPORT) ? JSON.parse(readFileSync(REPORT, 'utf8')) : undefined
 const total = addUp(gates, runs, tests)
-if (tier !== 'slow')
-  printList('Left to `pnpm test:slow`, as they take minutes:', describeSlowTier())
-printList('Left out by EXCLUDE_TESTS:', excluded)
+printList('Left to other commands, as they take longer:', [
+  ...(tier === 'slow' ? [] : [`pnpm test:slow: tests in ${filesOf('slow').length} files`]),
+  `pnpm test:extended: tests in ${filesOf('extended').length} files, and long simulations`,
+])
 printList('Skipped:', describeSkips(total))
 printList('Failed:', total.faults)
 console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped.length} skipped`)

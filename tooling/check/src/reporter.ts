@@ -1,8 +1,9 @@
 /** A Vitest reporter. It prints a line per finished package, and saves the counts for `main.ts`. */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Reporter, TestCase, TestModule, TestSpecification, Vitest } from 'vitest/node'
 import { packageOf, REPORT } from './gates.ts'
+import { tierOf } from './tiers.ts'
 import type { TestReport } from './total.ts'
 
 export default class ProgressReporter implements Reporter {
@@ -10,10 +11,10 @@ export default class ProgressReporter implements Reporter {
   readonly #passedIn = new Map<string, number>()
   #pending: string[] = []
   #files = 0
-  #isSlowTier = false
+  #mode = ''
 
   onInit({ config }: Vitest): void {
-    this.#isSlowTier = config.mode === 'slow'
+    this.#mode = config.mode
   }
 
   onTestRunStart(files: readonly TestSpecification[]): void {
@@ -24,7 +25,7 @@ export default class ProgressReporter implements Reporter {
   onTestModuleEnd(file: TestModule): void {
     const folder = packageOf(file.moduleId)
     for (const test of file.children.allTests()) {
-      if (test.tags.includes('slow') === this.#isSlowTier) this.#count(test, folder)
+      if (tierOf(test.tags) === this.#mode) this.#count(test, folder)
     }
     this.#pending.splice(this.#pending.indexOf(folder), 1)
     const progress = `[${this.#files - this.#pending.length}/${this.#files} files]`
@@ -61,7 +62,5 @@ function skipReason({ fullName, module }: TestCase): string {
   const named = /\((?:skipped |(?=needs ))([^)]+)\)/.exec(fullName)?.[1]
   if (named !== undefined) return named
   if (!module.ok()) return 'their file failed'
-  return /on-?demand|isSweep|\bneeds\(/i.test(readFileSync(module.moduleId, 'utf8'))
-    ? 'on demand, by pnpm stores or pnpm test:extended'
-    : 'this platform or store lacks a feature'
+  return 'this machine lacks a program or a feature, or they are left to pnpm test:extended'
 }

@@ -13,7 +13,7 @@ if (!existsSync(REPORT)) {
 const files = new Set(readReport().skipped.flatMap(({ file }) => file ?? []))
 if (files.size > 0) {
   const reporters = ['--reporter=minimal', '--reporter=./tooling/check/src/reporter.ts']
-  const args = ['run', '--mode=quick', '--tags-filter=!slow', ...reporters, ...files]
+  const args = ['run', '--mode=quick', ...reporters, ...files]
   process.exitCode = spawnSync('vitest', args, { cwd: root, stdio: 'inherit' }).status ?? 1
   printList('Still skipped:', describeSkips(readReport()))
 } else console.log('`pnpm test` has skipped no test.')

@@ -7,14 +7,14 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { root } from '../src/gates.ts'
 
 /** @param cases Branches of a shell `case` on the command of pnpm. */
-function runCi(cases = '') {
+function runCi(cases = '', toolchains = '') {
   const cwd = mkdtempSync(join(tmpdir(), 'holdfast-ci-'))
   onTestFinished(() => rmSync(cwd, { recursive: true }))
   cpSync(join(root, '.ci'), join(cwd, '.ci'), { recursive: true })
   const scripts = {
-    '.ci/toolchains': '',
+    '.ci/toolchains': toolchains,
     micromamba: '',
-    node: '[ $2 != tooling/swarm/src/main.ts ] || exec npx -y pnpm swarm $3',
+    node: 'tool=$(dirname $(dirname $2)); exec npx -y pnpm $(basename $tool) $3',
     // At idle priority, the other tests would starve this one.
     chrt: '[ $1 = --idle ] && shift 2 && exec "$@"',
     npx: `shift 2; echo "ran $*"; case $1 in ${cases} esac`,
@@ -28,8 +28,8 @@ function runCi(cases = '') {
 describe.runIf(process.platform === 'linux')('.ci/run (needs Linux)', () => {
   test('runs each suite, and shows the output of the gate last', () => {
     const { status, stdout } = runCi()
-    expect(stdout).toContain(
-      'ran start --once\nran test\nran test:skipped\nran models\nran test:slow\nran stores\nran test:extended --force upgrade/daemons-as-voters\nran swarm --gate\n',
+    expect(stdout.match(/^ran .*\n/gm).join('')).toContain(
+      'ran start --once\nran test\nran test:skipped\nran test:slow\nran test:extended --force upgrade/daemons-as-voters\nran costs\nran models\nran swarm --gate\n',
     )
     expect(status).toBe(0)
   })
@@ -39,12 +39,8 @@ describe.runIf(process.platform === 'linux')('.ci/run (needs Linux)', () => {
     expect(stdout.match(/(?<=^bare ).*/gm)).toEqual(['install', 'start', 'test'])
   })
 
-  test('leaves out of test:slow only what stores runs', () => {
-    const { stdout } = runCi('*) for one in $EXCLUDE_TESTS; do echo "$1 omits $one"; done;;')
-    const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
-    const filters = scripts.stores.split('on-demand ')[1].replaceAll(' ', '|')
-    for (const line of stdout.match(/.* omits .*/g))
-      expect(line).toMatch(new RegExp(`^test:slow omits .*(${filters})`))
+  test('fails when the toolchains cannot be installed', () => {
+    expect(runCi('', 'exit 3').status).toBe(3)
   })
 
   test.each([
@@ -53,7 +49,7 @@ describe.runIf(process.platform === 'linux')('.ci/run (needs Linux)', () => {
     'test:skipped',
     'models',
     'test:slow',
-    'stores',
+    'costs',
     'test:extended',
     'swarm',
   ])('fails when %s fails', (command) => {
@@ -62,7 +58,7 @@ describe.runIf(process.platform === 'linux')('.ci/run (needs Linux)', () => {
 
   test('waits for a gate that outlasts the tests', () => {
     const gate = 'swarm) until [ -e tested ]; do sleep 0.1; done; sleep 0.2; echo late; exit 3;;'
-    const { status, stdout } = runCi(`${gate} stores) touch tested;;`)
+    const { status, stdout } = runCi(`${gate} costs) touch tested;;`)
     expect(stdout).toContain('late')
     expect(status).toBe(3)
   })

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { runSteps } from '../src/extended/runner.ts'
+import { readSources } from '../src/extended/sources.ts'
 import { select } from '../src/extended/step.ts'
 import { allSteps } from '../src/extended/suites.ts'
 import { root as checkout } from '../src/gates.ts'
@@ -108,11 +109,12 @@ describe.runIf(process.platform === 'linux')('the steps (needs Linux)', () => {
     expect(() => select(steps, ['swarm', 'swar'])).toThrow('"swar"')
   })
 
-  test('include each trial of the nemesis, and tests whose helper knows the mode', () => {
+  test('include each trial of the nemesis, and each test file', () => {
     const commands = steps.map(({ command }) => command).join('\n')
     const [, trials] = /const TRIALS = \[(.*?)]/s.exec(read('tooling/nemesis/src/run/args.ts'))
     for (const trial of trials.match(/[\w-]+/g)) expect(commands).toContain(`--trial ${trial}`)
-    expect(commands).toContain('survival.test.ts')
+    const files = [...readSources(checkout).keys()].filter((path) => path.endsWith('.test.ts'))
+    expect(files.filter((file) => !commands.includes(` ${file}`))).toEqual([])
   })
 
   test('with real processes are not repeated for a change of the swarm', () => {

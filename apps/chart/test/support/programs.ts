@@ -12,9 +12,8 @@ const isInstalled = (program: string) =>
   spawnSync('sh', ['-c', `command -v ${program}`]).status === 0
 
 /** Skips the tests of a file or suite, and says why, unless this machine can run them. Returns whether it can. */
-export function needs(programs: readonly string[], { onDemand = false, root = false } = {}) {
+export function needs(programs: readonly string[], { root = false } = {}) {
   const missing = programs.filter((program) => !isInstalled(program))
-  if (onDemand && process.env['MODE'] !== 'on-demand') missing.push('`pnpm deployment`')
   if (root && process.getuid?.() !== 0) missing.push('root')
   beforeEach(({ skip }) => skip(missing.length > 0, `needs ${missing.join(', ')}`))
   return missing.length === 0

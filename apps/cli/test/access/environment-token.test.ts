@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** What a server learns of an access token that the environment has. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -67,7 +67,7 @@ const USES = [
   ['the agent', childAgent],
 ]
 
-test.each(USES)('%s sends the token only to HOLDFAST_ADDRESS', async (_, use) => {
+test.each(USES)('%s sends the token only to HOLDFAST_ADDRESS', { tags: 'slow' }, async (_, use) => {
   const { address, heard } = await startProxy()
   vi.stubEnv('HOLDFAST_ACCESS_TOKEN', token)
   await use(address)

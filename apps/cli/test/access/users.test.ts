@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { readdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
@@ -45,7 +45,9 @@ test('the commands make users and tokens, and list them without the tokens', asy
   expect(await holdfast('add-user', 'idle', ...file)).toMatchObject({ code: 64 })
 })
 
-test('the commands of a team neither show nor deny the locks of another', async () => {
+test('the commands of a team neither show nor deny the locks of another', {
+  tags: 'slow',
+}, async () => {
   const { folder, accessFile, tokens } = await teams()
   const limits = { sessionLeaseMs: 3_600_000 }
   await using node = await createNode({ name: 'n1', listen: { port: 0 }, accessFile, limits })

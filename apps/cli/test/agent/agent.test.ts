@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { spawn, spawnSync } from 'node:child_process'
 import { on, once } from 'node:events'
 import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
@@ -23,7 +23,9 @@ await writeFile(
   accessFile,
   JSON.stringify({ users: [{ name: 'billing', tokens: [token], lock: ['billing'] }] }),
 )
-const node = await createNode({ name: 'n1', listen: { port: 0 }, quickStart: true, accessFile })
+// With the default timing, a starved node ends its sessions, and a stopping agent then has no holder to wait for.
+const options = { name: 'n1', listen: { port: 0 }, quickStart: true, timing: 'wan', accessFile }
+const node = await createNode(options)
 const operator = await node.connect({ name: 'operator' })
 afterAll(async () => {
   await operator.close()
@@ -72,7 +74,7 @@ async function locksOf(name) {
   return await Array.fromAsync(operator.locks({ filter }))
 }
 
-test('the whole call works, and operators see the program', async () => {
+test('the whole call works, and operators see the program', { tags: 'slow' }, async () => {
   const { path } = await listening()
   const [one, other] = [await program(path, { name: 'py', pid: 77 }), await program(path)]
   const flags = { name: 'tree', mode: 'PW', useValue: true, notify: true, label: 'why' }
@@ -114,7 +116,7 @@ test('the whole call works, and operators see the program', async () => {
   })
 })
 
-test('each program has the rights of its own token', async () => {
+test('each program has the rights of its own token', { tags: 'slow' }, async () => {
   const { path } = await listening(['--require-token', '--socket-mode', '666'])
   expect((await stat(path)).mode & 0o777).toBe(0o666)
   const refused = { kind: 'closed', reason: 'refused', detail: expect.stringContaining('token') }

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Breach } from '../../src/certify/observed-lock.ts'
@@ -6,7 +6,7 @@ import type { Trial } from '../../src/certify/trial-run.ts'
 import { runTrials, TRIALS, type Verdict } from '../../src/certify/trial-runner.ts'
 import { type Stage, startStage } from '../../src/internal.ts'
 import { listProcesses } from '../../src/processes/process-list.ts'
-import { onDemand, startCommand } from '../support/running.ts'
+import { startCommand } from '../support/running.ts'
 
 const PUPPET = [process.execPath, fileURLToPath(new URL('puppet.mjs', import.meta.url))]
 const certify = (...words: string[]) => startCommand(['certify', ...words]).ended
@@ -46,7 +46,7 @@ describe('the trials', () => {
     },
   )
 
-  onDemand.for(['agent-stopped', 'child-stopped'])(
+  test.for(['agent-stopped', 'child-stopped'])(
     'a client without a deadline is unsafe in %s',
     async (name) => {
       const detail = expect.stringContaining("after the rival's grant")
@@ -54,7 +54,7 @@ describe('the trials', () => {
     },
   )
 
-  onDemand.for([
+  test.for([
     ['inherits', 'fork', 'a copy of the connection'],
     ['strict', 'unknown', 'failed to get its lock'],
   ] as const)('a client with the flaw %s does not pass %s', async ([flaw, name, why]) => {
@@ -125,12 +125,12 @@ describe('holdfast certify', () => {
     expect(await certify()).toMatchObject({ code: 64 })
   })
 
-  onDemand('names a command that does not exist', async () => {
+  test('names a command that does not exist', async () => {
     const stderr = expect.stringContaining('there is no command /no/such/puppet')
     expect(await certify('/no/such/puppet')).toMatchObject({ code: 127, stderr })
   })
 
-  onDemand.for(['none', 'dies'])('certifies a correct client (%s) in all trials', async (flaw) => {
+  test.for(['none', 'dies'])('certifies a correct client (%s) in all trials', async (flaw) => {
     const { code, stdout, stderr } = await certify('--json', ...PUPPET, flaw)
     const { passed, trials } = JSON.parse(stdout)
     expect([notPassed(trials), trials.length, passed, code]).toEqual([[], TRIALS.length, true, 0])
@@ -141,7 +141,7 @@ describe('holdfast certify', () => {
     expect(events.filter((event) => event === 'verdict')).toHaveLength(TRIALS.length)
   })
 
-  onDemand.for(['SIGINT', 'SIGKILL'] as const)('leaves no process after %s', async (signal) => {
+  test.for(['SIGINT', 'SIGKILL'] as const)('leaves no process after %s', async (signal) => {
     const mark = `certify-${process.pid}-${signal}`
     const { child, ended, said } = startCommand(['certify', ...PUPPET], { TEST_MARK: mark })
     const marked = () => listProcesses().filter(({ isMarked }) => isMarked(mark))

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { expect, test, vi } from 'vitest'
 import { holdfast } from '../support/in-process.ts'
-import { onDemand, startCommand } from '../support/running.ts'
+import { startCommand } from '../support/running.ts'
 
 // The library prints through the console, which Vitest would keep from standard output.
 vi.spyOn(console, 'log').mockImplementation((text) => void process.stdout.write(`${text}\n`))
@@ -32,7 +32,7 @@ test.each(['run x ./se', 'run -w 2 x ls --a', 'status --token-file my'])(
   },
 )
 
-onDemand('a node that hangs does not hold up the shell', async () => {
+test('a node that hangs does not hold up the shell', { tags: 'extended' }, async () => {
   await using silent = createServer((socket) => socket.resume()).listen(0, '127.0.0.1')
   await once(silent, 'listening')
   const address = `127.0.0.1:${(silent.address() as AddressInfo).port}`

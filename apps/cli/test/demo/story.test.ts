@@ -1,6 +1,6 @@
-// @module-tag slow
-import { expect } from 'vitest'
-import { isRunning, onDemand, type Running, startCommand } from '../support/running.ts'
+// @module-tag extended
+import { expect, test } from 'vitest'
+import { isRunning, type Running, startCommand } from '../support/running.ts'
 
 interface Playing extends Running {
   /** The processes that the story said it started. */
@@ -13,7 +13,7 @@ function play(...flags: string[]): Playing {
   return { ...story, pids }
 }
 
-onDemand('the story plays to its end, every check holds, and no process is left', async () => {
+test('the story plays to its end, every check holds, and no process is left', async () => {
   const { ended, stdout, pids } = play('--once', '--port', '17400')
   const { code } = await ended
   expect(stdout()).toContain('every confirmed line is in the file')
@@ -25,7 +25,7 @@ onDemand('the story plays to its end, every check holds, and no process is left'
   expect(pids().filter(isRunning)).toEqual([])
 })
 
-onDemand('Ctrl-C ends the story and everything in it', async () => {
+test('Ctrl-C ends the story and everything in it', async () => {
   const { child, ended, pids, said } = play('--port', '17500')
   await said('the first lock is granted')
   child.kill('SIGINT')
@@ -34,7 +34,7 @@ onDemand('Ctrl-C ends the story and everything in it', async () => {
   expect(pids().filter(isRunning)).toEqual([])
 })
 
-onDemand('a story that is killed leaves no process behind', async () => {
+test('a story that is killed leaves no process behind', async () => {
   const { child, ended, pids, said } = play('--port', '17600')
   await said('the first lock is granted')
   child.kill('SIGKILL')

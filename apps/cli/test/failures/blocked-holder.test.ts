@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** With no option set, a program keeps its locks through synchronous work, and operators see the block. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,16 +1,15 @@
-// @module-tag slow
-/** Bursts at real nodes with default options. `pnpm scenarios` runs this file, which needs an idle machine. */
+// @module-tag extended
+/** Bursts at real nodes with default options. They need an idle machine. */
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { createServer } from 'node:tls'
 import { fileURLToPath } from 'node:url'
-import { expect, onTestFinished } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { launchPlayCluster } from '../support/play-cluster.ts'
-import { onDemand } from '../support/running.ts'
 
 const file = new URL('./burst-program.ts', import.meta.url)
 
-onDemand.each([
+test.each([
   ['acquire', 'plain', 700],
   ['request', 'long-timeout', 700],
   // The node reads these as fast as any, and each call in its queue has a full record.
@@ -71,7 +70,7 @@ async function startBalancer(addresses: readonly string[]): Promise<number> {
   return server.address().port
 }
 
-onDemand.each([
+test.each([
   ['wss', 'request', 'plain', 250_000],
   ['tls', 'enqueue', 'plain', 250_000],
   ['tls', 'request', 'checks', 20_000],

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A lock is busy only while the node of its holder lives. Each language must tell which. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { chmodSync, writeFileSync } from 'node:fs'
@@ -150,20 +150,41 @@ function wordOf(call: Promise<unknown>): Promise<string> {
   )
 }
 
-// A starved machine looks like a slow link, behind which a call rightly takes the master's word and says `busy`.
-test('in Node.js, the command, and Python, Go and Java if they are installed', {
-  retry: 2,
-}, async () => {
-  // The slow timing keeps the dead node in the view, so that the master still counts its locks.
-  await using cluster = await launchPlayCluster({ nodes: 3, timing: 'wan' })
-  const others = startOthers(cluster)
-  await using asker = await cluster.connect(0, { direct: false })
+/** The master of the names is n1, and their holder is at n3. Returns the calls of a program at n1. */
+async function holdAtLastNode(cluster: PlayCluster) {
+  const asker = await cluster.connect(0, { direct: false })
+  onTestFinished(() => asker.close())
   const space = asker.lockspace('default')
   const calls = await callsOf(space)
   const holder = await connect(cluster.addressOf('n3'), { ...cluster.login, reconnect: false })
   onTestFinished(() => holder.close())
   await holder.lockspace('default').acquire('held')
   await semaphore(holder.lockspace('default'), 'pool', { slots: 2 }).acquire({ weight: 2 })
+  return { space, calls }
+}
+
+/** The slow timing keeps a dead node in the view, so that the master still counts its locks. */
+async function startCluster(): Promise<PlayCluster> {
+  const cluster = await launchPlayCluster({ nodes: 3, timing: 'wan' })
+  onTestFinished(() => cluster[Symbol.asyncDispose]())
+  return cluster
+}
+
+// This session has never timed its link, so it cannot take a starved machine for a slow link.
+test('the lock of a frozen node is unavailable', { tags: 'slow' }, async () => {
+  const cluster = await startCluster()
+  const { calls } = await holdAtLastNode(cluster)
+  cluster.nodes.get('n3')?.kill('SIGSTOP')
+  const words = await Promise.all(calls().map(wordOf))
+  await cluster.endNode('n3', 'SIGKILL')
+  expect(words).toEqual(Array(12).fill('unavailable'))
+})
+
+// This needs an idle machine: behind a link that has been slow, a call rightly takes the master's word and says `busy`.
+test('in Node.js, the command, and Python, Go and Java if they are installed', async () => {
+  const cluster = await startCluster()
+  const others = startOthers(cluster)
+  const { space, calls } = await holdAtLastNode(cluster)
   const run = async (flag: string): Promise<string | undefined> => {
     const more = { HOLDFAST_ADDRESS: cluster.addressOf('n1') }
     const { code } = await cluster.holdfast(['run', flag, '-E', '9', 'held', 'true'], more).ended

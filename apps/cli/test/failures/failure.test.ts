@@ -1,3 +1,4 @@
+// @module-tag slow
 /** Real nodes are restarted and killed under programs that hold locks. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect } from '@holdfast/client'
@@ -51,7 +52,7 @@ async function holdLong(client: Cluster, prefix: string): Promise<() => Promise<
   }
 }
 
-test('a rolling restart costs no held lock and fails no call', { tags: 'slow' }, async () => {
+test('a rolling restart costs no held lock and fails no call', async () => {
   const { addresses, cluster: name, token } = cluster.access
   // These two programs were given one address. The first one finds the other nodes by itself.
   await using following = await connect(addresses[0], { cluster: name, token })
@@ -132,9 +133,7 @@ async function queueUp(name: string, holder: Cluster, waiters: readonly Cluster[
   }
 }
 
-test('queues, trees, values, ranges and a waiting conversion stay when their node is killed', {
-  tags: 'slow',
-}, async () => {
+test('queues, trees, values, ranges and a waiting conversion stay when their node is killed', async () => {
   await using program = await cluster.connect(0)
   await using other = await cluster.connect(1)
   const reader = await other.lockspace('queues').acquire('read', { mode: 'PR' })

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A fault that no call has met yet shows at every node, and clears with its cause. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { rename } from 'node:fs/promises'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A node frees a program's locks before their lease expires only when it sees that the process has ended. */
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
@@ -9,7 +9,7 @@ import { createNode } from '@holdfast/node'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { checkOut, hasCommit, REPOSITORY } from '../releases/checkout.ts'
 import { folderOfTest } from '../support/folder.ts'
-import { isOnDemand, SOURCE, watch } from '../support/running.ts'
+import { SOURCE, watch } from '../support/running.ts'
 import { Tunnel } from '../support/tunnel.ts'
 
 const token = 'a-token-for-the-clients'
@@ -127,14 +127,18 @@ test('also when it dies after its connection has ended', async () => {
 test.for([
   ['has given outliveMs', { outliveMs: 10_000 }],
   ['has another PID namespace', { within: OWN_PIDS }],
-])('the lease is waited out if a killed program %s', async ([, options], { skip }) => {
-  skip('within' in options && !canUnshare, 'needs the right to make a PID namespace')
-  const address = await startNode()
-  const holder = await startHolder(address, options)
-  const rival = await startRival(address)
-  holder.child.kill('SIGKILL')
-  expect([await rival.isEarly(), await rival.granted]).toEqual([false, true])
-})
+])(
+  'the lease is waited out if a killed program %s',
+  { tags: 'slow' },
+  async ([, options], { skip }) => {
+    skip('within' in options && !canUnshare, 'needs the right to make a PID namespace')
+    const address = await startNode()
+    const holder = await startHolder(address, options)
+    const rival = await startRival(address)
+    holder.child.kill('SIGKILL')
+    expect([await rival.isEarly(), await rival.granted]).toEqual([false, true])
+  },
+)
 
 test.for([{}, { outliveMs: 0 }])(
   'a live program keeps its lock when a relay drops it: %o',
@@ -163,7 +167,7 @@ test.runIf(spawnSync('ss', ['-V']).status === 0)(
 
 const RELEASE = '0cd6eec0'
 
-describe.runIf(isOnDemand && hasCommit(RELEASE))('with 0.4.0', () => {
+describe.runIf(hasCommit(RELEASE))('with 0.4.0', () => {
   let root: string
   beforeAll(() => {
     root = checkOut(RELEASE)

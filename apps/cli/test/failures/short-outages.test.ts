@@ -1,11 +1,11 @@
-// @module-tag slow
-/** Each kind of client, with default settings. The margins are real time, so these tests run on demand. */
+// @module-tag extended
+/** Each kind of client, with default settings. The margins are real time, so these tests need an idle machine. */
 import { spawn, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type Stage, startStage } from '../../src/internal.ts'
-import { isOnDemand, SOURCE, watch } from '../support/running.ts'
+import { SOURCE, watch } from '../support/running.ts'
 import { Tunnel } from '../support/tunnel.ts'
 
 const BLOCK = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 6_000)'
@@ -53,7 +53,7 @@ function finish({ child, ended }) {
   return ended.then(({ code, stderr }) => code === 0 || stderr)
 }
 
-describe.runIf(isOnDemand)('on demand', () => {
+describe('with default settings', () => {
   beforeAll(async () => {
     stage = await startStage()
   })

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** The time limit of a shutdown reaches the node, which then waits for its programs. */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -1,12 +1,11 @@
-// @module-tag slow
-/** Failures that take long waits, or need a cluster of their own kind. `pnpm scenarios` runs this file. */
+// @module-tag extended
+/** Failures that take long waits, or need a cluster of their own kind. */
 import { spawn } from 'node:child_process'
 import { readdir, rm } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'
-import { beforeEach, expect } from 'vitest'
+import { beforeEach, expect, test } from 'vitest'
 import { launchPlayCluster, type PlayCluster } from '../support/play-cluster.ts'
-import { onDemand } from '../support/running.ts'
 
 const holderFile = new URL('../support/holder.ts', import.meta.url)
 let cluster: PlayCluster
@@ -16,7 +15,7 @@ beforeEach(async () => {
   return () => cluster[Symbol.asyncDispose]()
 })
 
-onDemand('a client that dies frees its lock at once, long before its lease is over', async () => {
+test('a client that dies frees its lock at once, long before its lease is over', async () => {
   const { createNode } = await import('@holdfast/node')
   // The leases of these two nodes last longer than a test may take.
   const HOUR_MS = 3_600_000
@@ -42,92 +41,80 @@ onDemand('a client that dies frees its lock at once, long before its lease is ov
   expect(lock.held).toBe(true)
 })
 
-onDemand(
-  'a client that stalls for its lease frees its lock, and knows when it wakes up',
-  async () => {
-    const holder = cluster.script(holderFile, ['stopped'])
-    await holder.said('held')
-    holder.child.kill('SIGSTOP')
-    await using other = await cluster.connect(1)
-    await other.lockspace('test').acquire('stopped')
-    holder.child.kill('SIGCONT')
-    await holder.said('lost')
-    expect(holder.stdout()).toMatch(/lost \S+ held=false/)
-  },
-)
+test('a client that stalls for its lease frees its lock, and knows when it wakes up', async () => {
+  const holder = cluster.script(holderFile, ['stopped'])
+  await holder.said('held')
+  holder.child.kill('SIGSTOP')
+  await using other = await cluster.connect(1)
+  await other.lockspace('test').acquire('stopped')
+  holder.child.kill('SIGCONT')
+  await holder.said('lost')
+  expect(holder.stdout()).toMatch(/lost \S+ held=false/)
+})
 
-onDemand(
-  'locks and a waiting conversion survive the death of one node after the other',
-  async () => {
-    await using program = await cluster.connect()
-    await using rival = await cluster.connect(1)
-    const locks = program.lockspace('test')
-    const lock = await locks.acquire('long', { mode: 'EX' })
-    const { token } = lock
-    const reader = await locks.acquire('read', { mode: 'PR' })
-    const upgrader = await locks.acquire('read', { mode: 'PR' })
-    const upgrading = upgrader.convert('EX', { noDeadlockWait: true }).catch((error) => error)
-    let losses = 0
-    lock.signal.addEventListener('abort', () => {
-      losses += 1
-    })
-    for (const name of ['n1', 'n2']) {
-      await delay(1_800)
-      expect(program.node).toBe(name)
-      await cluster.endNode(name, 'SIGKILL')
-      await delay(100)
-      expect([name, losses, lock.held]).toEqual([name, 0, true])
-      cluster.startNode(name)
-      await cluster.gathered(['n1', 'n2', 'n3'])
-      expect(await rival.lockspace('test').tryAcquire('long', { mode: 'EX' })).toBe(undefined)
-      expect([name, losses, lock.held, lock.token]).toEqual([name, 0, true, token])
-    }
-    expect([upgrader.held, upgrader.mode]).toEqual([true, 'PR'])
-    await reader.unlock()
-    expect([await upgrading, upgrader.mode]).toEqual([undefined, 'EX'])
-    await lock.unlock()
-    await using next = await rival.lockspace('test').tryAcquire('long', { mode: 'EX' })
-    expect(next?.token ?? 0n).toBeGreaterThan(token ?? 0n)
-  },
-)
+test('locks and a waiting conversion survive the death of one node after the other', async () => {
+  await using program = await cluster.connect()
+  await using rival = await cluster.connect(1)
+  const locks = program.lockspace('test')
+  const lock = await locks.acquire('long', { mode: 'EX' })
+  const { token } = lock
+  const reader = await locks.acquire('read', { mode: 'PR' })
+  const upgrader = await locks.acquire('read', { mode: 'PR' })
+  const upgrading = upgrader.convert('EX', { noDeadlockWait: true }).catch((error) => error)
+  let losses = 0
+  lock.signal.addEventListener('abort', () => {
+    losses += 1
+  })
+  for (const name of ['n1', 'n2']) {
+    await delay(1_800)
+    expect(program.node).toBe(name)
+    await cluster.endNode(name, 'SIGKILL')
+    await delay(100)
+    expect([name, losses, lock.held]).toEqual([name, 0, true])
+    cluster.startNode(name)
+    await cluster.gathered(['n1', 'n2', 'n3'])
+    expect(await rival.lockspace('test').tryAcquire('long', { mode: 'EX' })).toBe(undefined)
+    expect([name, losses, lock.held, lock.token]).toEqual([name, 0, true, token])
+  }
+  expect([upgrader.held, upgrader.mode]).toEqual([true, 'PR'])
+  await reader.unlock()
+  expect([await upgrading, upgrader.mode]).toEqual([undefined, 'EX'])
+  await lock.unlock()
+  await using next = await rival.lockspace('test').tryAcquire('long', { mode: 'EX' })
+  expect(next?.token ?? 0n).toBeGreaterThan(token ?? 0n)
+})
 
-onDemand(
-  'a program that blocks its event loop keeps its lock, although its node dies meanwhile',
-  async () => {
-    await using program = await cluster.connect(0, { mayBlockMs: 30_000 })
-    await using rival = await cluster.connect(1)
-    const locks = program.lockspace('test')
-    const converted = await locks.acquire('converted', { mode: 'PR' })
-    const [lock] = await Promise.all([locks.acquire('blocked'), converted.convert('EX')])
-    const node = cluster.nodes.get('n1')
-    expect([program.node, lock.held]).toEqual(['n1', true])
-    spawn('sh', ['-c', `sleep 1; kill -9 ${node?.pid}`])
-    // This is longer than a program may trust a node that has died.
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 4_500)
-    expect([lock.held, lock.signal.aborted, converted.held]).toEqual([true, false, true])
-    await node?.gone
-    expect(await rival.lockspace('test').tryAcquire('blocked', { mode: 'EX' })).toBe(undefined)
-    expect(lock.held).toBe(true)
-    await lock.unlock()
-  },
-)
+test('a program that blocks its event loop keeps its lock, although its node dies meanwhile', async () => {
+  await using program = await cluster.connect(0, { mayBlockMs: 30_000 })
+  await using rival = await cluster.connect(1)
+  const locks = program.lockspace('test')
+  const converted = await locks.acquire('converted', { mode: 'PR' })
+  const [lock] = await Promise.all([locks.acquire('blocked'), converted.convert('EX')])
+  const node = cluster.nodes.get('n1')
+  expect([program.node, lock.held]).toEqual(['n1', true])
+  spawn('sh', ['-c', `sleep 1; kill -9 ${node?.pid}`])
+  // This is longer than a program may trust a node that has died.
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 4_500)
+  expect([lock.held, lock.signal.aborted, converted.held]).toEqual([true, false, true])
+  await node?.gone
+  expect(await rival.lockspace('test').tryAcquire('blocked', { mode: 'EX' })).toBe(undefined)
+  expect(lock.held).toBe(true)
+  await lock.unlock()
+})
 
-onDemand(
-  'a program that computes right after its grant keeps the lock when its node restarts',
-  async () => {
-    const options = { cluster: 'play', token: cluster.access.token, mayBlockMs: 60_000 }
-    await using program = await connect(cluster.addressOf('n1'), options)
-    const space = program.lockspace('test')
-    const lock = await space.acquire('computes')
-    const ending = cluster.endNode('n1', 'SIGTERM')
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 8_000)
-    expect(lock.held).toBe(true)
-    await lock.unlock()
-    await ending
-  },
-)
+test('a program that computes right after its grant keeps the lock when its node restarts', async () => {
+  const options = { cluster: 'play', token: cluster.access.token, mayBlockMs: 60_000 }
+  await using program = await connect(cluster.addressOf('n1'), options)
+  const space = program.lockspace('test')
+  const lock = await space.acquire('computes')
+  const ending = cluster.endNode('n1', 'SIGTERM')
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 8_000)
+  expect(lock.held).toBe(true)
+  await lock.unlock()
+  await ending
+})
 
-onDemand('a lock moves on a second time while the first node is still away', async () => {
+test('a lock moves on a second time while the first node is still away', async () => {
   await using program = await connect(cluster.addressOf('n1'), {
     cluster: 'play',
     token: cluster.access.token,
@@ -151,7 +138,7 @@ async function noMajority(): Promise<void> {
   while ((await client.status()).trouble === undefined) await delay(50)
 }
 
-onDemand('a wait outlives the loss of the majority and of all nodes', async () => {
+test('a wait outlives the loss of the majority and of all nodes', async () => {
   const why = /granted.*: n1 hears 1 of 3 votes, and 2 are needed; it misses n2 and n3/
   await Promise.all([kill('n2'), kill('n3')])
   await noMajority()
@@ -190,33 +177,30 @@ function foundAnew(name: string, ...flags: readonly string[]) {
   return running.ended
 }
 
-onDemand(
-  'a surviving node founds the cluster anew, and the others join it, with higher tokens',
-  async () => {
-    const before = await grant()
-    const busy = await foundAnew('n1', '--yes')
-    expect(busy.code).toBe(69)
-    expect(busy.stderr).toMatch(/another process.*stop that node/)
-    for (const name of cluster.nodes.keys()) await cluster.endNode(name, 'SIGKILL')
-    await rm(cluster.dataDir('n3'), { recursive: true })
-    const unasked = await foundAnew('n1')
-    expect(unasked.code).toBe(64)
-    expect(unasked.stderr).toContain('both clusters grant the same locks')
-    expect(unasked.stderr).toContain('all tickets are lost')
-    expect(unasked.stderr).toContain('add --yes to confirm')
-    const { code, stderr } = await foundAnew('n1', '--yes')
-    expect([code, stderr]).toEqual([0, expect.stringContaining('n1 is the only voter')])
-    cluster.startNode('n1')
-    await cluster.gathered(['n1'])
-    expect(await grant()).toBeGreaterThan(before)
-    // One comes back with the folder of the old cluster, the other one has lost it.
-    cluster.startNode('n2')
-    cluster.startNode('n3')
-    await cluster.gathered(['n1', 'n2', 'n3'])
-  },
-)
+test('a surviving node founds the cluster anew, and the others join it, with higher tokens', async () => {
+  const before = await grant()
+  const busy = await foundAnew('n1', '--yes')
+  expect(busy.code).toBe(69)
+  expect(busy.stderr).toMatch(/another process.*stop that node/)
+  for (const name of cluster.nodes.keys()) await cluster.endNode(name, 'SIGKILL')
+  await rm(cluster.dataDir('n3'), { recursive: true })
+  const unasked = await foundAnew('n1')
+  expect(unasked.code).toBe(64)
+  expect(unasked.stderr).toContain('both clusters grant the same locks')
+  expect(unasked.stderr).toContain('all tickets are lost')
+  expect(unasked.stderr).toContain('add --yes to confirm')
+  const { code, stderr } = await foundAnew('n1', '--yes')
+  expect([code, stderr]).toEqual([0, expect.stringContaining('n1 is the only voter')])
+  cluster.startNode('n1')
+  await cluster.gathered(['n1'])
+  expect(await grant()).toBeGreaterThan(before)
+  // One comes back with the folder of the old cluster, the other one has lost it.
+  cluster.startNode('n2')
+  cluster.startNode('n3')
+  await cluster.gathered(['n1', 'n2', 'n3'])
+})
 
-onDemand('a folder that is none of a node is refused, and stays as it is', async () => {
+test('a folder that is none of a node is refused, and stays as it is', async () => {
   const { code, stderr } = await foundAnew('nowhere', '--yes')
   expect(code).toBe(69)
   expect(stderr).toContain('nowhere is not the data folder of a node')

@@ -1,13 +1,12 @@
-// @module-tag slow
+// @module-tag extended
 /**
  * A lock lives as long as its program, on real nodes and with default options. `failure.test.ts` has the trials that the test
- * command runs. `pnpm scenarios` runs this file.
+ * command runs.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect, type Lock } from '@holdfast/client'
-import { expect } from 'vitest'
+import { expect, test } from 'vitest'
 import { launchPlayCluster, type PlayCluster } from '../support/play-cluster.ts'
-import { onDemand } from '../support/running.ts'
 import { Tunnel } from '../support/tunnel.ts'
 
 const SPACE = 'test'
@@ -55,67 +54,61 @@ async function crashAll(cluster: PlayCluster): Promise<void> {
   await cluster.gathered(cluster.members)
 }
 
-onDemand(
-  'the lock of a program that was stopped does not come back in later restarts',
-  async () => {
-    await using cluster = await launchPlayCluster({ nodes: 3 })
-    const holder = cluster.script(holderFile, ['stopped'])
-    await holder.said('held')
-    holder.child.kill('SIGSTOP')
-    await using rival = await cluster.connect(2)
-    const lock = await rival.lockspace(SPACE).acquire('stopped')
-    await cluster.endNode('n1', 'SIGKILL')
-    cluster.startNode('n1')
-    holder.child.kill('SIGCONT')
-    await holder.said('held=false')
-    await cluster.gathered(cluster.members)
-    await cluster.restartNode('n2', 'SIGTERM')
-    const holders = (await Array.fromAsync(rival.locks({}))).filter(
-      ({ resource }) => resource.name === 'stopped',
-    )
-    expect([lock.held, holders.map(({ token }) => token)]).toEqual([true, [lock.token]])
-  },
-)
+test('the lock of a program that was stopped does not come back in later restarts', async () => {
+  await using cluster = await launchPlayCluster({ nodes: 3 })
+  const holder = cluster.script(holderFile, ['stopped'])
+  await holder.said('held')
+  holder.child.kill('SIGSTOP')
+  await using rival = await cluster.connect(2)
+  const lock = await rival.lockspace(SPACE).acquire('stopped')
+  await cluster.endNode('n1', 'SIGKILL')
+  cluster.startNode('n1')
+  holder.child.kill('SIGCONT')
+  await holder.said('held=false')
+  await cluster.gathered(cluster.members)
+  await cluster.restartNode('n2', 'SIGTERM')
+  const holders = (await Array.fromAsync(rival.locks({}))).filter(
+    ({ resource }) => resource.name === 'stopped',
+  )
+  expect([lock.held, holders.map(({ token }) => token)]).toEqual([true, [lock.token]])
+})
 
-onDemand(
-  'a busy program loses no lock and no call when its node is killed three times',
-  async () => {
-    await using cluster = await launchPlayCluster({ nodes: 3 })
-    await using program = await cluster.connect()
-    await using rival = await cluster.connect(2)
-    const inside = new Set<string>()
-    let isOver = false
-    const work = async (client: Cluster, name: string): Promise<number> => {
-      let [turns, lastToken] = [0, 0n]
-      for (; !isOver; turns += 1) {
-        await using lock = await client.lockspace(SPACE).acquire(name)
-        expect([inside.has(name), lock.token > lastToken]).toEqual([false, true])
-        inside.add(name)
-        lastToken = lock.token
-        await delay(Math.random() * 100)
-        if (turns % 3 === 0) await lock.convert('PW')
-        expect(lock.held).toBe(true)
-        inside.delete(name)
-      }
-      return turns
+test('a busy program loses no lock and no call when its node is killed three times', async () => {
+  await using cluster = await launchPlayCluster({ nodes: 3 })
+  await using program = await cluster.connect()
+  await using rival = await cluster.connect(2)
+  const inside = new Set<string>()
+  let isOver = false
+  const work = async (client: Cluster, name: string): Promise<number> => {
+    let [turns, lastToken] = [0, 0n]
+    for (; !isOver; turns += 1) {
+      await using lock = await client.lockspace(SPACE).acquire(name)
+      expect([inside.has(name), lock.token > lastToken]).toEqual([false, true])
+      inside.add(name)
+      lastToken = lock.token
+      await delay(Math.random() * 100)
+      if (turns % 3 === 0) await lock.convert('PW')
+      expect(lock.held).toBe(true)
+      inside.delete(name)
     }
-    const workers = Promise.allSettled([
-      ...Array.from({ length: 40 }, (_, at) => work(program, `job-${at % 30}`)),
-      ...Array.from({ length: 5 }, (_, at) => work(rival, `job-${at}`)),
-    ])
-    for (let kills = 0; kills < 3; kills += 1) {
-      await delay(1_000)
-      await cluster.restartNode(program.node ?? '', 'SIGKILL')
-    }
-    isOver = true
-    // A worker that fails stays inside, so the later ones fail, too. All reasons show which came first.
-    const outcomes = await workers
-    expect(outcomes.flatMap(({ reason }) => reason?.stack ?? [])).toEqual([])
-    expect(outcomes.filter(({ value }) => value <= 1)).toEqual([])
-  },
-)
+    return turns
+  }
+  const workers = Promise.allSettled([
+    ...Array.from({ length: 40 }, (_, at) => work(program, `job-${at % 30}`)),
+    ...Array.from({ length: 5 }, (_, at) => work(rival, `job-${at}`)),
+  ])
+  for (let kills = 0; kills < 3; kills += 1) {
+    await delay(1_000)
+    await cluster.restartNode(program.node ?? '', 'SIGKILL')
+  }
+  isOver = true
+  // A worker that fails stays inside, so the later ones fail, too. All reasons show which came first.
+  const outcomes = await workers
+  expect(outcomes.flatMap(({ reason }) => reason?.stack ?? [])).toEqual([])
+  expect(outcomes.filter(({ value }) => value <= 1)).toEqual([])
+})
 
-onDemand('50,000 locks survive a cut connection', async () => {
+test('50,000 locks survive a cut connection', async () => {
   await using cluster = await launchPlayCluster({ nodes: 3 })
   using tunnel = await Tunnel.open(cluster.addressOf('n1'))
   await using program = await connect([tunnel.address, ...cluster.addresses], cluster.login)
@@ -126,7 +119,7 @@ onDemand('50,000 locks survive a cut connection', async () => {
   await expectKept()
 })
 
-onDemand('50,000 locks survive the death of their node', async () => {
+test('50,000 locks survive the death of their node', async () => {
   await using cluster = await launchPlayCluster({ nodes: 3 })
   await using program = await cluster.connect()
   await using rival = await cluster.connect(2)
@@ -136,7 +129,7 @@ onDemand('50,000 locks survive the death of their node', async () => {
   await expectKept()
 })
 
-onDemand('locks survive a node that hangs', async () => {
+test('locks survive a node that hangs', async () => {
   await using cluster = await launchPlayCluster({ nodes: 3 })
   await using program = await cluster.connect()
   await using rival = await cluster.connect(2)
@@ -147,7 +140,7 @@ onDemand('locks survive a node that hangs', async () => {
   await expectKept()
 })
 
-onDemand('locks survive when two of five nodes are killed at once', async () => {
+test('locks survive when two of five nodes are killed at once', async () => {
   await using cluster = await launchPlayCluster({ nodes: 5 })
   await using program = await cluster.connect()
   await using rival = await cluster.connect(4)
@@ -159,7 +152,7 @@ onDemand('locks survive when two of five nodes are killed at once', async () => 
   await expectKept()
 })
 
-onDemand('locks survive when their node is killed, and a second later the next one', async () => {
+test('locks survive when their node is killed, and a second later the next one', async () => {
   await using cluster = await launchPlayCluster({ nodes: 5 })
   await using program = await cluster.connect()
   await using rival = await cluster.connect(4)
@@ -172,7 +165,7 @@ onDemand('locks survive when their node is killed, and a second later the next o
   await expectKept()
 })
 
-onDemand('the crash of a node that is alone spares only the locks that asked for it', async () => {
+test('the crash of a node that is alone spares only the locks that asked for it', async () => {
   await using cluster = await launchPlayCluster({ nodes: 1 })
   await using plain = await cluster.connect()
   await using asking = await cluster.connect()
@@ -193,7 +186,7 @@ onDemand('the crash of a node that is alone spares only the locks that asked for
   }
 })
 
-onDemand('with the session timeout, locks survive the crash of all nodes', async () => {
+test('with the session timeout, locks survive the crash of all nodes', async () => {
   await using cluster = await launchPlayCluster({ nodes: 3, flags: ['--session-timeout-ms=10000'] })
   await using program = await cluster.connect()
   await using rival = await cluster.connect(2)
@@ -202,7 +195,7 @@ onDemand('with the session timeout, locks survive the crash of all nodes', async
   await expectKept()
 })
 
-onDemand('without it, the crash of all nodes costs the locks, and safely so', async () => {
+test('without it, the crash of all nodes costs the locks, and safely so', async () => {
   await using cluster = await launchPlayCluster({ nodes: 3 })
   await using program = await cluster.connect()
   const locks = await take(program, 10)

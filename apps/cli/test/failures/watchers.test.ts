@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A program that has one address, and never locks. */
 import { connect } from '@holdfast/client'
 import { expect, test } from 'vitest'

@@ -1,13 +1,13 @@
+// @module-tag extended
 /** What operators and programs are told under a session timeout, on real processes. It needs a quiet machine. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { expect } from 'vitest'
+import { expect, test } from 'vitest'
 import { holdfast } from '../support/in-process.ts'
 import { launchPlayCluster } from '../support/play-cluster.ts'
-import { onDemand } from '../support/running.ts'
 
 const HOLDER = new URL('../support/holder.ts', import.meta.url)
 
-onDemand('status, a timeout and the log name the session that a recovery waits for', async () => {
+test('status, a timeout and the log name the session that a recovery waits for', async () => {
   await using cluster = await launchPlayCluster({ nodes: 3, flags: ['--session-timeout-ms=10000'] })
   Object.assign(process.env, cluster.variables)
   const holder = cluster.script(HOLDER, [], { HOLDFAST_ADDRESS: cluster.addressOf('n3') })
@@ -35,7 +35,7 @@ onDemand('status, a timeout and the log name the session that a recovery waits f
   expect(logged.map(({ node }) => node).toSorted()).toEqual(['n1', 'n2'])
 })
 
-onDemand('an operator adopts the timeout, takes a hung lock, and turns it off', async () => {
+test('an operator adopts the timeout, takes a hung lock, and turns it off', async () => {
   await using cluster = await launchPlayCluster({ nodes: 3 })
   Object.assign(process.env, cluster.variables)
   const said = async (...args: string[]) => {

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** The commands and the log treat a program with branches as one. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect, handOver } from '@holdfast/client'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A full semaphore, a hot lock and a deadlock at once, on real processes. `SCREENSHOT` names a file for the page. */
 import { spawnSync } from 'node:child_process'
 import { chromium } from 'playwright-core'

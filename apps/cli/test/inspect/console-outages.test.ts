@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** The command `holdfast console` in Chromium, on nodes that are processes. */
 import { connect, type Lock } from '@holdfast/client'
 import { afterAll, expect, onTestFinished, test } from 'vitest'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** The commands on crowded locks. */
 import { handOver } from '@holdfast/client'
 import { semaphore } from '@holdfast/client/recipes'

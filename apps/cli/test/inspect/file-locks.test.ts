@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { fileLocks } from '@holdfast/client/files'
 import { expect, test } from 'vitest'
 import { holdfast } from '../support/in-process.ts'

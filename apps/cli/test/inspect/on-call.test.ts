@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import stringWidth from 'string-width'
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { deadlock } from '../support/deadlock.ts'

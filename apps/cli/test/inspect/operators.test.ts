@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { once } from 'node:events'
 import { createConnection, createServer } from 'node:net'
 import { hostname, userInfo } from 'node:os'
@@ -11,7 +11,7 @@ import { runLines } from '../shell/run-lines.ts'
 import { deadlock } from '../support/deadlock.ts'
 import { holdfast } from '../support/in-process.ts'
 import { startPlayCluster } from '../support/play-cluster.ts'
-import { command, type Ended, onDemand, SOURCE } from '../support/running.ts'
+import { command, type Ended, SOURCE } from '../support/running.ts'
 
 const cluster = await startPlayCluster({ nodes: 3, timing: 'wan' })
 const other = await cluster.connect(1)
@@ -53,7 +53,9 @@ async function program(
 }
 
 describe('a lock', () => {
-  test('is traced to the program that has it, and to the one at the end of the chain', async () => {
+  test('is traced to the program that has it, and to the one at the end of the chain', {
+    tags: 'slow',
+  }, async () => {
     const [first = ''] = cluster.addresses
     const { pid, ended } = await program('payroll', '--json', '-v', '--address', first)
     const ledger = await other.lockspace('default').acquire('ledger')
@@ -102,7 +104,7 @@ describe('a lock', () => {
     await Promise.all([waiting.unlock(), ledger.unlock()])
   })
 
-  test('is taken only with --force, and its next token is higher', async () => {
+  test('is taken only with --force, and its next token is higher', { tags: 'slow' }, async () => {
     const { ended } = await program('nightly')
     const refused = await holdfast('release', 'nightly')
     expect([refused.code, refused.stderr]).toEqual([64, expect.stringContaining('add --force')])
@@ -126,7 +128,7 @@ describe('a lock', () => {
   })
 })
 
-onDemand('the chain goes on through runs inside of a run', async () => {
+test('the chain goes on through runs inside of a run', async () => {
   const inner = await other.lockspace('default').acquire('inner')
   const run = [process.execPath, SOURCE, command, 'run']
   const outer = cluster.holdfast(['run', 'outer', ...run, 'middle', ...run, 'inner', 'true']).ended
@@ -138,7 +140,7 @@ onDemand('the chain goes on through runs inside of a run', async () => {
   expect((await outer).code).toBe(0)
 })
 
-test('a cycle of waits is shown with the way out of it', async () => {
+test('a cycle of waits is shown with the way out of it', { tags: 'slow' }, async () => {
   const [one, two] = [await cluster.connect(), await cluster.connect()]
   const [first, second] = [one.lockspace('default'), two.lockspace('default')]
   await deadlock([first, 'ledger'], [second, 'stock'])
@@ -246,7 +248,9 @@ test('a node is not called drained by a node that has lost its majority meanwhil
   })
 })
 
-test('end-session tells the program, frees its locks, and asks before', async () => {
+test('end-session tells the program, frees its locks, and asks before', {
+  tags: 'slow',
+}, async () => {
   const { ended } = await program('hangs')
   const [{ node, session }] = JSON.parse((await holdfast('show', 'hangs', '--json')).stdout).locks
   const asked = await holdfast('end-session', `${node}/${session}`)
@@ -353,7 +357,7 @@ test('without a majority each command says so, and what helps', async () => {
   expect(complaints).toMatch(/n1 hears 1 of 3 votes.*n[23].*to help: /)
 })
 
-onDemand('watch goes on while no node answers', async () => {
+test('watch goes on while no node answers', async () => {
   const { child, ended, said } = cluster.holdfast(['watch', '--interval', '100ms'])
   await said('1 of 3 votes')
   await cluster.endNode('n1', 'SIGKILL')

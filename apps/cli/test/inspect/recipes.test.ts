@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { handOver } from '@holdfast/client'
 import { fileLocks } from '@holdfast/client/files'
 import { leaderElection, readWriteLock, runOnce, semaphore } from '@holdfast/client/recipes'

@@ -23,7 +23,7 @@ async function leaveAll(space): Promise<void> {
 test.each([
   ['a node', () => connectAs('app')],
   ['testCluster', testCluster],
-])('a purge on %s frees all but the markers', { tags: ['slow'] }, async (name, open) => {
+])('a purge on %s frees all but the markers', { tags: 'slow' }, async (name, open) => {
   await using cluster = await open()
   const space = cluster.lockspace(name)
   await leaveAll(space)
@@ -36,15 +36,11 @@ test.each([
   ['job', 'b', ['b/job']],
   ['job', 'c', ['job/ran', '--space', 'c']],
   ['old', 'd', ['old/ran', '--space', 'd']],
-])(
-  '`release` removes the marker of %s in %s as %j',
-  { tags: ['slow'] },
-  async (job, name, words) => {
-    await using cluster = await connectAs('app')
-    const space = cluster.lockspace(name)
-    await leaveAll(space)
-    const { ended } = startCommand(['release', ...words, '--force', '--yes'])
-    expect(await ended).toMatchObject({ code: 0 })
-    expect(await isMarked(space, job)).toBe(false)
-  },
-)
+])('`release` removes the marker of %s in %s as %j', { tags: 'slow' }, async (job, name, words) => {
+  await using cluster = await connectAs('app')
+  const space = cluster.lockspace(name)
+  await leaveAll(space)
+  const { ended } = startCommand(['release', ...words, '--force', '--yes'])
+  expect(await ended).toMatchObject({ code: 0 })
+  expect(await isMarked(space, job)).toBe(false)
+})

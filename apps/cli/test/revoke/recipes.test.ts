@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** `why` and `release` take the names that programmers have given to semaphores and jobs. */
 import { once } from 'node:events'
 import { handOver } from '@holdfast/client'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** An operator takes locks that outlive their connection: persistent locks, orphans, and locks whose session moves. */
 import { type Cluster, connect } from '@holdfast/client'
 import { createNode } from '@holdfast/node'

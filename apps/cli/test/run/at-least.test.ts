@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** Jobs of `runOnce` and of `holdfast run --at-least` in real processes that end early. */
 import { afterAll, describe, expect, test } from 'vitest'
 import { holdfast } from '../support/in-process.ts'

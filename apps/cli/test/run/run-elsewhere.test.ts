@@ -1,13 +1,13 @@
-// @module-tag slow
+// @module-tag extended
 /** `holdfast run` on imitated systems, and when it crashes. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { expect } from 'vitest'
+import { expect, test } from 'vitest'
 import { folderOfTest } from '../support/folder.ts'
 import { startPlayCluster } from '../support/play-cluster.ts'
-import { isOnDemand, isRunning, onDemand, pidSaid } from '../support/running.ts'
+import { isRunning, pidSaid } from '../support/running.ts'
 
-const cluster = isOnDemand ? await startPlayCluster({ nodes: 1 }) : undefined
+const cluster = await startPlayCluster({ nodes: 1 })
 const preload = `--import=${new URL('./other-system.ts', import.meta.url)}`
 const on = (system: string, more = {}) => ({ IMITATE: system, NODE_OPTIONS: preload, ...more })
 const takeAway = (name: string) => cluster.holdfast(['release', name, '--force', '--yes']).ended
@@ -17,7 +17,7 @@ async function writeScript(file: string, text: string): Promise<void> {
   await writeFile(file, `#!/bin/sh\n${text}\n`, { mode: 0o755 })
 }
 
-onDemand('without /proc and ps, a lost lock ends the command and its child', async () => {
+test('without /proc and ps, a lost lock ends the command and its child', async () => {
   const job = ['/bin/sh', '-c', '/bin/sleep 600 & echo $!; wait']
   const running = cluster.holdfast(['run', 'blind', ...job], on('linux', { PATH: '/none' }))
   const pid = await pidSaid(running)
@@ -25,7 +25,7 @@ onDemand('without /proc and ps, a lost lock ends the command and its child', asy
   expect([(await running.ended).code, isRunning(pid)]).toEqual([76, false])
 })
 
-onDemand('on macOS the guard ends the work of a killed `run`', async () => {
+test('on macOS the guard ends the work of a killed `run`', async () => {
   const job = ['sh', '-c', 'sleep 600 & echo $!; wait']
   // The guard has no preload. Without its mark and its pipe, only its parents lead to the process.
   const hidden = ['env', '-i', ...job]
@@ -36,30 +36,27 @@ onDemand('on macOS the guard ends the work of a killed `run`', async () => {
   await expect.poll(() => isRunning(pid)).toBe(false)
 })
 
-onDemand(
-  'on Windows a script starts through cmd.exe, and taskkill ends its processes',
-  async () => {
-    const folder = await folderOfTest()
-    const comspec = join(folder, 'cmd.exe')
-    await writeFile(join(folder, 'npm.cmd'), '@echo off')
-    await writeScript(comspec, 'echo $$ "$@"; exec /bin/sleep 600')
-    await writeScript(join(folder, 'System32/taskkill.exe'), `echo "$@" > ${folder}/killed`)
-    const windows = on('win32', { comspec, SystemRoot: folder, PATH: folder, PATHEXT: '.cmd' })
-    const running = cluster.holdfast(['run', 'windows', 'npm', 'run', 'a&b'], windows)
-    const pid = await pidSaid(running)
-    await takeAway('windows')
-    const { code, stdout } = await running.ended
-    expect([code, stdout]).toEqual([76, expect.stringMatching(/\/c ".*npm\.cmd" "run" "a&b""\n/)])
-    expect(await readFile(join(folder, 'killed'), 'utf8')).toBe(`/pid ${pid} /t /f\n`)
-  },
-)
+test('on Windows a script starts through cmd.exe, and taskkill ends its processes', async () => {
+  const folder = await folderOfTest()
+  const comspec = join(folder, 'cmd.exe')
+  await writeFile(join(folder, 'npm.cmd'), '@echo off')
+  await writeScript(comspec, 'echo $$ "$@"; exec /bin/sleep 600')
+  await writeScript(join(folder, 'System32/taskkill.exe'), `echo "$@" > ${folder}/killed`)
+  const windows = on('win32', { comspec, SystemRoot: folder, PATH: folder, PATHEXT: '.cmd' })
+  const running = cluster.holdfast(['run', 'windows', 'npm', 'run', 'a&b'], windows)
+  const pid = await pidSaid(running)
+  await takeAway('windows')
+  const { code, stdout } = await running.ended
+  expect([code, stdout]).toEqual([76, expect.stringMatching(/\/c ".*npm\.cmd" "run" "a&b""\n/)])
+  expect(await readFile(join(folder, 'killed'), 'utf8')).toBe(`/pid ${pid} /t /f\n`)
+})
 
-onDemand.each(['up', 'demo'])('on Windows `%s` says what it needs', async (name) => {
+test.each(['up', 'demo'])('on Windows `%s` says what it needs', async (name) => {
   const { code, stderr } = await cluster.holdfast([name], on('win32')).ended
   expect([code, stderr]).toEqual([69, expect.stringContaining('run it in WSL')])
 })
 
-onDemand('a crash of `run` ends its command', async () => {
+test('a crash of `run` ends its command', async () => {
   const crash = `process.on('SIGWINCH',()=>{throw(1)})`
   const faulty = { NODE_OPTIONS: `--import=data:text/javascript,${crash}` }
   const running = cluster.holdfast(['run', 'crash', '-c', 'echo $$; exec sleep 600'], faulty)

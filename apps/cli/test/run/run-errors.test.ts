@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** What can go wrong before the command of `holdfast run` starts is no bug of holdfast. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** `holdfast run --fcntl` beside a program with `fileLocks`. */
 import { existsSync } from 'node:fs'
 import { link, rm, writeFile } from 'node:fs/promises'

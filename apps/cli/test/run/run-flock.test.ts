@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** `holdfast run --file` beside the real `flock`. Without that program, the expected values still count. */
 import { spawnSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
@@ -7,7 +7,7 @@ import { readGivenName, shortName } from '../../src/io/name-argument.ts'
 import { createProgram } from '../../src/program.ts'
 import { folderOfTest } from '../support/folder.ts'
 import { startPlayCluster } from '../support/play-cluster.ts'
-import { command, isOnDemand, SOURCE } from '../support/running.ts'
+import { command, SOURCE } from '../support/running.ts'
 
 const cluster = await startPlayCluster({ nodes: 1, timing: 'wan' })
 const hasFlock = `${spawnSync('flock', ['-V']).stdout}`.includes('util-linux')
@@ -43,7 +43,7 @@ test.runIf(process.platform === 'linux').each([
 const BLIND = 'setpriv --bounding-set -sys_ptrace'
 const OTHER = 'setpriv --reuid 65534'
 
-test.runIf(isOnDemand && spawnSync('sh', ['-c', `${BLIND} ${OTHER} true`]).status === 0)(
+test.runIf(spawnSync('sh', ['-c', `${BLIND} ${OTHER} true`]).status === 0)(
   'a real-time signal to a process of another user (needs root and setpriv)',
   async () => {
     expect(await play(holdfast, `${BLIND} $L f ${OTHER} sh -c 'kill -40 $$'`)).toBe('168')

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** The command of `holdfast run` is dead before a rival gets its lock. */
 import { afterAll, expect, test } from 'vitest'
 import { startPlayCluster } from '../support/play-cluster.ts'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** One stop reaches the command of `holdfast run` once, whomever it was sent to. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'

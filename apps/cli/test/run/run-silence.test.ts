@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { expect, test, vi } from 'vitest'
 import { run } from '../../src/commands/use/run/run.ts'
 

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** `holdfast run` on one node. The work of a command is all of its processes: they are told, waited for and ended together. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { listProcesses } from '../../src/processes/process-list.ts'
 import { folderOfTest } from '../support/folder.ts'
 import { holdfast } from '../support/in-process.ts'
 import { startPlayCluster } from '../support/play-cluster.ts'
-import { command, isRunning, onDemand, pidSaid, type Running } from '../support/running.ts'
+import { command, isRunning, pidSaid, type Running } from '../support/running.ts'
 
 const cluster = await startPlayCluster({ nodes: 1 })
 const client = await cluster.connect()
@@ -44,7 +44,9 @@ async function queuesOf(name: string): Promise<readonly string[]> {
 }
 
 describe('holdfast run', () => {
-  test('gives the command the name, the token, its input and output, and the flags behind its name', async () => {
+  test('gives the command the name, the token, its input and output, and the flags behind its name', {
+    tags: 'slow',
+  }, async () => {
     const own = ['-n', '-v', '--json', '--', '-w']
     const running = run(
       'env',
@@ -108,7 +110,7 @@ describe('holdfast run', () => {
     await endOf(second)
   })
 
-  test('a short job runs once when it is started on all machines', async () => {
+  test('a short job runs once when it is started on all machines', { tags: 'slow' }, async () => {
     const job = ['-n', '-E', '0', '--at-least', '1d', 'nightly', 'echo', 'ran']
     const first = run(...job)
     await first.said('ran')
@@ -159,33 +161,29 @@ describe('holdfast run', () => {
     expect([code, stderr]).toEqual([69, expect.stringContaining('ECONNREFUSED')])
   })
 
-  onDemand(
-    'ends with 128 plus the signal of the command, and with 126 for an empty command',
-    async () => {
-      const ends = await Promise.all([
-        run('killed', '-c', 'kill -9 $$').ended,
-        run('empty', '').ended,
-      ])
-      expect(ends.map(({ code }) => code)).toEqual([137, 126])
-    },
-  )
+  test('ends with 128 plus the signal of the command, and with 126 for an empty command', async () => {
+    const ends = await Promise.all([
+      run('killed', '-c', 'kill -9 $$').ended,
+      run('empty', '').ended,
+    ])
+    expect(ends.map(({ code }) => code)).toEqual([137, 126])
+  })
 
-  onDemand(
-    'the example of the README appends under a token, and turns an older one away',
-    async () => {
-      const folder = await folderOfTest()
-      const file = join(folder, 'journal')
-      const example = fileURLToPath(new URL('../../examples/fenced-append.ts', import.meta.url))
-      const first = await run('journal', '--', node, example, file, 'one').ended
-      await writeFile(`${file}.fence`, String(2n ** 62n))
-      const late = await run('journal', '--', node, example, file, 'two').ended
-      expect([first.code, late.code]).toEqual([0, 1])
-      expect(await readFile(file, 'utf8')).toBe('one\n')
-    },
-  )
+  test('the example of the README appends under a token, and turns an older one away', async () => {
+    const folder = await folderOfTest()
+    const file = join(folder, 'journal')
+    const example = fileURLToPath(new URL('../../examples/fenced-append.ts', import.meta.url))
+    const first = await run('journal', '--', node, example, file, 'one').ended
+    await writeFile(`${file}.fence`, String(2n ** 62n))
+    const late = await run('journal', '--', node, example, file, 'two').ended
+    expect([first.code, late.code]).toEqual([0, 1])
+    expect(await readFile(file, 'utf8')).toBe('one\n')
+  })
 })
 
-test('the lock is free when the last process has ended, and the exit code is that of the first', async () => {
+test('the lock is free when the last process has ended, and the exit code is that of the first', {
+  tags: 'slow',
+}, async () => {
   const first = run('tail', 'sh', '-c', 'sleep 600 & echo $!; exit 3')
   const left = await pidSaid(first)
   const wasFree = await isFree('tail')
@@ -208,7 +206,7 @@ test('a process counts that has left its terminal, its parent and the pipe', asy
   expect([wasFree, (await first.ended).code]).toEqual([false, 0])
 })
 
-onDemand('with -o the lock is free when the command itself has ended', async () => {
+test('with -o the lock is free when the command itself has ended', async () => {
   const first = run('-o', 'left', 'sh', '-c', 'sleep 600 > /dev/null 2>&1 & echo $!')
   const left = await pidSaid(first)
   expect((await first.ended).code).toBe(0)
@@ -242,7 +240,7 @@ test.runIf(process.platform === 'linux')(
 )
 
 // The node must be back within five seconds, which a busy machine cannot do.
-onDemand.each(['SIGTERM', 'SIGKILL'] as const)(
+test.each(['SIGTERM', 'SIGKILL'] as const)(
   'over a restart of the node after %s, the running command keeps its lock, and the waiting one runs after it',
   async (signal) => {
     const running = run('job', '-c', 'echo $HOLDFAST_TOKEN; read line')
@@ -261,7 +259,9 @@ onDemand.each(['SIGTERM', 'SIGKILL'] as const)(
   },
 )
 
-test('when the node stalls, the own deadline ends all processes, also those that do not listen', async () => {
+test('when the node stalls, the own deadline ends all processes, also those that do not listen', {
+  tags: 'slow',
+}, async () => {
   const stubborn = ['sh', '-c', 'env -i "$@" & wait', 'outer', ...onTerm('echo asked')]
   const running = run('--grace', '1s', 'stopped', ...stubborn)
   const pid = await pidSaid(running)

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A real daemon keeps its ticket, its marker and its orphan through starts that end early. */
 import { once } from 'node:events'
 import { createServer } from 'node:net'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { spawn } from 'node:child_process'
 import { chmod, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { findFreePorts } from '../../src/processes/free-ports.ts'
 import { folderOfTest } from '../support/folder.ts'
 import { holdfast } from '../support/in-process.ts'
-import { onDemand, type Running, SOURCE, startCommand, watch } from '../support/running.ts'
+import { type Running, SOURCE, startCommand, watch } from '../support/running.ts'
 
 let folder: string
 let count = 0
@@ -42,7 +42,9 @@ test('tells every wrong setting at once, with its source and the fix', async () 
   )
 })
 
-test('takes its settings and its token from files of Windows, and leaves in order at SIGTERM', async () => {
+test('takes its settings and its token from files of Windows, and leaves in order at SIGTERM', {
+  tags: 'slow',
+}, async () => {
   const [token, config] = [join(folder, 'token'), join(folder, 'node.json')]
   await writeFile(token, '\ufeffa-token-from-a-file\r\n')
   await writeFile(config, '\ufeff{ "name": "n1", "log": "JSON" }\r\n')
@@ -74,7 +76,7 @@ test('keeps its locks at SIGHUP without TLS, and when the reader of its log has 
   expect((await ended).code).toBe(0)
 })
 
-onDemand.each([
+test.each([
   [0o644, { peerToken: 'a-token-for-the-nodes' }, /^holdfast: every user can read .*chmod o-rw/],
   [0o666, {}, /^holdfast: every user can change /],
   [0o640, { peerToken: 'a-token-for-the-nodes' }, /^$/],
@@ -88,7 +90,7 @@ onDemand.each([
   expect(stderr()).toMatch(warning)
 })
 
-onDemand('a leave that finds nobody to hand over to is bounded', async () => {
+test('a leave that finds nobody to hand over to is bounded', async () => {
   const { child, ended, said, stdout } = daemon([...lonely, '--shutdown-timeout-ms', '300'], secret)
   await said('listens at')
   child.kill('SIGINT')
@@ -151,38 +153,35 @@ test.for([
   expect(await timing()).toBe(later)
 })
 
-onDemand(
-  '--witness only votes, --permanent takes the vote along, and --tie-breaker wins the split',
-  async () => {
-    const token = 'a-token-for-the-clients'
-    const names = ['n1', 'n2', 'n3']
-    const ports = await findFreePorts(9_400, names.length)
-    const peers = names.map((name, at) => `${name}=ws://127.0.0.1:${ports[at]}`)
-    const start = (at: number, ...flags: readonly string[]): Running => {
-      const own = ['--name', `${names[at]}`, '--port', `${ports[at]}`]
-      const shared = ['--timing', 'fast', '--tie-breaker', 'n3', '--shutdown-timeout-ms', '600000']
-      const all = [...own, '--peers', peers.toSpliced(at, 1).join(), ...shared, ...flags]
-      return daemon(all, { ...secret, HOLDFAST_CLIENT_TOKEN: token })
-    }
-    const [witness, leaving, staying] = [start(0, '--witness'), start(1, '--permanent'), start(2)]
-    await staying.said('is active')
-    const status = async () => {
-      await using cluster = await connect(`ws://127.0.0.1:${ports[2]}`, { token })
-      return await cluster.status()
-    }
-    await expect.poll(status).toMatchObject({
-      members: [{ node: 'n2' }, { node: 'n3' }],
-      witnesses: [{ node: 'n1', votes: 1 }],
-      votes: { total: 3, tieBreaker: 'n3' },
-    })
+test('--witness only votes, --permanent takes the vote along, and --tie-breaker wins the split', async () => {
+  const token = 'a-token-for-the-clients'
+  const names = ['n1', 'n2', 'n3']
+  const ports = await findFreePorts(9_400, names.length)
+  const peers = names.map((name, at) => `${name}=ws://127.0.0.1:${ports[at]}`)
+  const start = (at: number, ...flags: readonly string[]): Running => {
+    const own = ['--name', `${names[at]}`, '--port', `${ports[at]}`]
+    const shared = ['--timing', 'fast', '--tie-breaker', 'n3', '--shutdown-timeout-ms', '600000']
+    const all = [...own, '--peers', peers.toSpliced(at, 1).join(), ...shared, ...flags]
+    return daemon(all, { ...secret, HOLDFAST_CLIENT_TOKEN: token })
+  }
+  const [witness, leaving, staying] = [start(0, '--witness'), start(1, '--permanent'), start(2)]
+  await staying.said('is active')
+  const status = async () => {
+    await using cluster = await connect(`ws://127.0.0.1:${ports[2]}`, { token })
+    return await cluster.status()
+  }
+  await expect.poll(status).toMatchObject({
+    members: [{ node: 'n2' }, { node: 'n3' }],
+    witnesses: [{ node: 'n1', votes: 1 }],
+    votes: { total: 3, tieBreaker: 'n3' },
+  })
 
-    leaving.child.kill('SIGTERM')
-    expect((await leaving.ended).code).toBe(0)
-    await expect
-      .poll(status)
-      .toMatchObject({ members: [{ node: 'n3' }], votes: { total: 2 }, missing: [] })
+  leaving.child.kill('SIGTERM')
+  expect((await leaving.ended).code).toBe(0)
+  await expect
+    .poll(status)
+    .toMatchObject({ members: [{ node: 'n3' }], votes: { total: 2 }, missing: [] })
 
-    witness.child.kill('SIGKILL')
-    await expect.poll(status).toMatchObject({ state: 'member', votes: { heard: 1, total: 2 } })
-  },
-)
+  witness.child.kill('SIGKILL')
+  await expect.poll(status).toMatchObject({ state: 'member', votes: { heard: 1, total: 2 } })
+})

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** With default settings, no machine starts a second cluster, and no command uses two. */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'
@@ -7,7 +7,7 @@ import { connect } from '@holdfast/client'
 import { expect, onTestFinished, test } from 'vitest'
 import { findFreePorts } from '../../src/processes/free-ports.ts'
 import { folderOfTest } from '../support/folder.ts'
-import { onDemand, type Running, startCommand } from '../support/running.ts'
+import { type Running, startCommand } from '../support/running.ts'
 
 function startUp(data: string, ...more: readonly string[]): Running {
   return startCommand(['up', '--nodes', '2', '--port', '18400', '--data', data, ...more])
@@ -34,25 +34,22 @@ async function grant(address: string): Promise<bigint> {
   }
 }
 
-onDemand(
-  'up runs a cluster that clients find without a token, pauses it as a whole, and goes on with it',
-  async () => {
-    const data = await folderOfTest()
-    const tokens: bigint[] = []
-    for (let round = 0; round < 2; round += 1) {
-      const { child, address, ended, stderr } = await up(data)
-      tokens.push(await grant(address))
-      expect(stderr()).toMatch(/^\d\d:\d\d:\d\d n1 listens at ws:/m)
-      const sentence = 'the cluster is ready; try: holdfast run --address ws://127.0.0.1:'
-      await expect.poll(stderr).toContain(sentence)
-      child.kill('SIGINT')
-      expect((await ended).code).toBe(0)
-      expect(stderr()).not.toContain('ended:')
-    }
-    const [first = 0n, second = 0n] = tokens
-    expect(second).toBeGreaterThan(first)
-  },
-)
+test('up runs a cluster that clients find without a token, pauses it as a whole, and goes on with it', async () => {
+  const data = await folderOfTest()
+  const tokens: bigint[] = []
+  for (let round = 0; round < 2; round += 1) {
+    const { child, address, ended, stderr } = await up(data)
+    tokens.push(await grant(address))
+    expect(stderr()).toMatch(/^\d\d:\d\d:\d\d n1 listens at ws:/m)
+    const sentence = 'the cluster is ready; try: holdfast run --address ws://127.0.0.1:'
+    await expect.poll(stderr).toContain(sentence)
+    child.kill('SIGINT')
+    expect((await ended).code).toBe(0)
+    expect(stderr()).not.toContain('ended:')
+  }
+  const [first = 0n, second = 0n] = tokens
+  expect(second).toBeGreaterThan(first)
+})
 
 test('a second up says where the cluster runs, and has a dead node started again', async () => {
   const data = await folderOfTest()
@@ -76,7 +73,7 @@ test('a second up says where the cluster runs, and has a dead node started again
   expect((await ended).code).toBe(0)
 })
 
-onDemand('up says so when it cannot keep the ports of its folder', async () => {
+test('up says so when it cannot keep the ports of its folder', async () => {
   const data = await folderOfTest()
   await using other = createServer().listen(0, '127.0.0.1')
   await once(other, 'listening')
@@ -91,27 +88,24 @@ onDemand('up says so when it cannot keep the ports of its folder', async () => {
   expect(stderr()).toContain(sentence)
 })
 
-onDemand(
-  'up stops the other nodes and fails when a node loses its port before it listens',
-  async () => {
-    // This runs first in the process of n2, after `up` has found the port free.
-    const takePort = `
+test('up stops the other nodes and fails when a node loses its port before it listens', async () => {
+  // This runs first in the process of n2, after `up` has found the port free.
+  const takePort = `
     import { createServer } from 'node:net'
     const flag = (name) => process.argv[process.argv.indexOf(name) + 1]
     if (flag('--name') === 'n2') createServer().listen(flag('--port'), '127.0.0.1').unref()`
-    const { child, ended } = startCommand(
-      ['up', '--nodes', '2', '--port', '18400', '--data', await folderOfTest()],
-      { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(takePort)}` },
-    )
-    onTestFinished(() => void child.kill())
-    const { code, stdout, stderr } = await ended
-    expect(code).toBe(69)
-    expect(stderr).toContain('n2 cannot start: ')
-    expect(stderr).toContain('holdfast: n2 did not start (exit code 1), so all nodes have stopped')
-    const portOfN1 = Number(/:(\d+)/.exec(stdout)?.[1])
-    expect(await findFreePorts(portOfN1, 1)).toEqual([portOfN1])
-  },
-)
+  const { child, ended } = startCommand(
+    ['up', '--nodes', '2', '--port', '18400', '--data', await folderOfTest()],
+    { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(takePort)}` },
+  )
+  onTestFinished(() => void child.kill())
+  const { code, stdout, stderr } = await ended
+  expect(code).toBe(69)
+  expect(stderr).toContain('n2 cannot start: ')
+  expect(stderr).toContain('holdfast: n2 did not start (exit code 1), so all nodes have stopped')
+  const portOfN1 = Number(/:(\d+)/.exec(stdout)?.[1])
+  expect(await findFreePorts(portOfN1, 1)).toEqual([portOfN1])
+})
 
 test('a signal that arrives twice lets up finish its stop', async () => {
   const { child, ended, address, stdout, stderr } = await up(await folderOfTest(), '--nodes', '1')

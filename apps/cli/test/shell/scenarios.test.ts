@@ -1,5 +1,5 @@
-// @module-tag slow
-/** Plays the scenarios of the lock engine that kill, freeze and start real nodes. `pnpm scenarios` runs this file. */
+// @module-tag extended
+/** Plays the scenarios of the lock engine that kill, freeze and start real nodes. */
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test, vi } from 'vitest'
 import { launchPlayCluster } from '../support/play-cluster.ts'
-import { isOnDemand, SOURCE } from '../support/running.ts'
+import { SOURCE } from '../support/running.ts'
 import {
   has,
   playAlone,
@@ -29,8 +29,8 @@ function liveForms(): readonly Scenario[] {
 
 // On two CPUs, the start of one cluster starves the nodes of another until they are evicted.
 vi.setConfig({ maxConcurrency: availableParallelism() > 2 ? 2 : 1 })
-describe.runIf(isOnDemand).concurrent('on demand', () => {
-  const forms = isOnDemand ? liveForms() : []
+describe.concurrent('on real nodes', () => {
+  const forms = liveForms()
   const isAlone = (one: Scenario): boolean =>
     has(one, /^#! (kill|freeze|leave|start|drain) |: (open-space|purge)/)
   const sharing = forms.filter((one) => !isAlone(one))

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -34,7 +34,7 @@ async function script(name: string, lines: readonly string[]): Promise<string> {
   return file
 }
 
-test('what is true in simulation is true on real nodes', async () => {
+test('what is true in simulation is true on real nodes', { tags: 'slow' }, async () => {
   const complaints: string[] = []
   const play = async ({ file, lines }): Promise<void> => {
     complaints.push((await runLines(cluster.access, lines, { file })).complaints)

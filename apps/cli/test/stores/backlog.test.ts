@@ -1,3 +1,4 @@
+// @module-tag extended
 /** Tickets and `runOnce` markers at the scale of a job queue, with real processes and stores. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

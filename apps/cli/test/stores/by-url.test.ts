@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** Commands that have only the URL of the store. */
 
 import { spawn, spawnSync } from 'node:child_process'

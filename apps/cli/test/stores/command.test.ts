@@ -1,11 +1,11 @@
-// @module-tag slow
+// @module-tag extended
 import { spawn, spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import getPort from 'get-port'
 import { expect, onTestFinished, test } from 'vitest'
 import { folderOfTest } from '../support/folder.ts'
-import { command, isOnDemand, SOURCE, startCommand, watch } from '../support/running.ts'
+import { command, SOURCE, startCommand, watch } from '../support/running.ts'
 import { find } from './servers.ts'
 
 async function startNode(store: string, cwd: string) {
@@ -17,7 +17,9 @@ async function startNode(store: string, cwd: string) {
   return { ...node, status: () => startCommand(['status'], { HOLDFAST_ADDRESS: address }).ended }
 }
 
-test('a node needs only its store, which status shows with the age of its last write', async () => {
+test('a node needs only its store, which status shows with the age of its last write', {
+  tags: 'slow',
+}, async () => {
   const folder = await folderOfTest()
   const node = await startNode('sqlite:holdfast.db', folder)
   await node.said('has recovered')
@@ -46,7 +48,7 @@ test('a URL without its flag is shown without its password', async () => {
   expect(stderr).toContain('postgres://db/shop')
 })
 
-const hasNamespaces = isOnDemand && spawnSync('unshare', ['-rn', 'ip', 'link']).status === 0
+const hasNamespaces = spawnSync('unshare', ['-rn', 'ip', 'link']).status === 0
 
 test.runIf(hasNamespaces && find('etcd'))(
   'on a network, nodes find their addresses and speak TLS, and their clients move or say that they cannot',

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** What people do with a database that has the record of a running cluster. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { createNode, embed } from '@holdfast/node'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** Programs that embed their node, as real processes. */
 import { spawn, spawnSync } from 'node:child_process'
 import { chownSync, utimesSync } from 'node:fs'
@@ -90,22 +90,15 @@ function runContained(text: string) {
   return ended
 }
 
-withNamespaces(
-  'closeOn ends process 1 (skipped without namespaces)',
-  { tags: 'slow' },
-  async () => {
-    const program = `process.env.OPTIONS = '{"closeOn":["SIGTERM"]}'
+withNamespaces('closeOn ends process 1 (skipped without namespaces)', async () => {
+  const program = `process.env.OPTIONS = '{"closeOn":["SIGTERM"]}'
     ${HOLDER}
     if (process.pid === 1) process.kill(process.pid, 'SIGTERM')`
-    expect(await runContained(program)).toMatchObject({ code: 143 })
-  },
-)
+  expect(await runContained(program)).toMatchObject({ code: 143 })
+})
 
-withNamespaces(
-  'commands find replicas on any port (skipped without namespaces)',
-  { tags: 'slow' },
-  async () => {
-    const { stdout, stderr } = await runContained(`
+withNamespaces('commands find replicas on any port (skipped without namespaces)', async () => {
+  const { stdout, stderr } = await runContained(`
     import { writeFileSync } from 'node:fs'
     import { createServer } from 'node:net'
     import { embed } from 'holdfast/node'
@@ -139,24 +132,23 @@ withNamespaces(
     seen.taken = await holdfast('status')
     await Promise.all([shop.close(), named.close()])
     process.stdout.write(JSON.stringify(seen), () => process.exit())`)
-    const has = (text: string) => expect.stringContaining(text)
-    const refused = { code: 69, stderr: expect.stringMatching(/--address\s+ws:/) }
-    expect(JSON.parse(stdout || '{}'), stderr).toMatchObject({
-      one: { code: 0, stdout: has('Members: shop.'), stderr: has('shop.db') },
-      named: { code: 0, stdout: has('of-named') },
-      timing: { code: 0 },
-      script: { code: 69 },
-      changes: Array(5).fill(refused),
-      changeOfTwo: refused,
-      explicit: { code: 69 },
-      two: { code: 64, stderr: has('several clusters') },
-      byStore: { code: 0, stdout: has('Members: blog.') },
-      typo: { code: 69, stderr: has('no such file') },
-      crashed: { code: 69, stderr: has('blog at ws://') },
-      taken: { code: 69, stderr: has('this machine also has') },
-    })
-  },
-)
+  const has = (text: string) => expect.stringContaining(text)
+  const refused = { code: 69, stderr: expect.stringMatching(/--address\s+ws:/) }
+  expect(JSON.parse(stdout || '{}'), stderr).toMatchObject({
+    one: { code: 0, stdout: has('Members: shop.'), stderr: has('shop.db') },
+    named: { code: 0, stdout: has('of-named') },
+    timing: { code: 0 },
+    script: { code: 69 },
+    changes: Array(5).fill(refused),
+    changeOfTwo: refused,
+    explicit: { code: 69 },
+    two: { code: 64, stderr: has('several clusters') },
+    byStore: { code: 0, stdout: has('Members: blog.') },
+    typo: { code: 69, stderr: has('no such file') },
+    crashed: { code: 69, stderr: has('blog at ws://') },
+    taken: { code: 69, stderr: has('this machine also has') },
+  })
+})
 
 test('a program that must wait says for whom, and how long', async () => {
   // Unlike a killed process, a closed node leaves no socket marker.

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** The record is lost while only one of three replicas can log in to the database. */
 import { expect } from 'vitest'
 import { needs, startPostgres, urlAt } from './servers.ts'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** Kubernetes as the store, on a real API server and with the Role of the adapter's README. */
 import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,7 +6,6 @@ import { KUBERNETES_PROGRAMS, KubernetesServer } from '@holdfast/servers'
 import { describeStore } from '@holdfast/store/conformance'
 import { kubernetes } from '@holdfast/store-kubernetes'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import { isOnDemand } from '../support/running.ts'
 import { programOf, sourceOf } from './programs.ts'
 import { find, newFolder } from './servers.ts'
 import { startReplica } from './start-replica.ts'
@@ -30,8 +29,8 @@ async function namespaceOf(name: string, manifest = ROLE) {
   return { kubectl, options, url, store: kubernetes(options) }
 }
 
-describe.runIf(isOnDemand && KUBERNETES_PROGRAMS.every(find))(
-  `on demand, and skipped without ${KUBERNETES_PROGRAMS.join(', ')}`,
+describe.runIf(KUBERNETES_PROGRAMS.every(find))(
+  `skipped without ${KUBERNETES_PROGRAMS.join(', ')}`,
   () => {
     let url: string
     beforeAll(async () => {

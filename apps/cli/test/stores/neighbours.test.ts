@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** Two clusters share a machine and a server. */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'

@@ -1,5 +1,5 @@
+// @module-tag extended
 /** Nodes behind a service mesh, a database proxy and a network policy, as real processes in network namespaces. */
-// @module-tag slow
 import { spawn, spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

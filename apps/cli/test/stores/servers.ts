@@ -18,11 +18,10 @@ import {
 } from '@holdfast/servers'
 import getPort from 'get-port'
 import { expect, onTestFinished, test } from 'vitest'
-import { isOnDemand } from '../support/running.ts'
 
 export const find = findProgram
-/** A trial of `pnpm stores`, which is skipped without these programs. */
-export const needs = (...programs: string[]) => test.runIf(isOnDemand && programs.every(find))
+/** A test that is skipped without these programs. */
+export const needs = (...programs: string[]) => test.runIf(programs.every(find))
 
 export function newFolder(): string {
   const folder = serverFolder()

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A rollout in which a new daemon finds an old one at the address of their Service. */
 import { symlinkSync } from 'node:fs'
 import { backup, DatabaseSync } from 'node:sqlite'

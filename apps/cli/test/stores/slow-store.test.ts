@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A real PostgreSQL works, but badly, for longer than the outage time. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { needs, startPostgres, urlAt } from './servers.ts'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** With the default settings, on real stores: most members are lost, or the store is away during a deploy. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'

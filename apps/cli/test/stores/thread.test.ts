@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** The worker thread of `embed`, in real processes and on real stores. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -75,7 +75,7 @@ needs('initdb')('two of three replicas block, on a URL of PostgreSQL', async () 
   await blockTwoOfThree(`postgres('${urlAt((await startPostgres()).port)}')`)
 })
 
-needs('etcd', 'openssl')('two of three replicas block, on etcd', async () => {
+needs('etcd', 'openssl')('two of three replicas block, on etcd', { tags: 'slow' }, async () => {
   await blockTwoOfThree(`etcd('${(await startEtcdCluster(['e1'])).url}')`)
 })
 
@@ -131,12 +131,8 @@ needs('initdb')('a pool with hooks leaves a proof of death at process.exit()', a
     const cluster = await embed({ store: postgres(pool), ...usual, name: 'last', cluster: 'c' + process.pid })
     await cluster.lockspace('shop').acquire('order')
     process.exit(7)`)
-  // The write has 1 s, which a busy machine may miss.
-  let journal = ''
-  for (let attempt = 0; attempt < 10 && journal === ''; attempt += 1) {
-    expect(await start().ended).toMatchObject({ code: 7 })
-    journal = sql(`SELECT record FROM "Shop".holdfast WHERE cluster LIKE '%.journal'`)
-  }
+  expect(await start().ended).toMatchObject({ code: 7 })
+  const journal = sql(`SELECT record FROM "Shop".holdfast WHERE cluster LIKE '%.journal'`)
   expect(journal).toContain('death last/')
 })
 
@@ -153,14 +149,9 @@ async function journalAfterExit(store: string, thread: boolean, setUp = '') {
       await cluster.lockspace('shop').acquire('order')
     }
     process.exit(7)`)
-  let journal = ''
-  // A busy machine may miss the time for the write.
-  for (let attempt = 0; attempt < 10 && journal === ''; attempt += 1) {
-    const CLUSTER = `${thread}-${attempt}`
-    expect(await start({ CLUSTER }).ended).toMatchObject({ code: 7 })
-    journal = (await start({ CLUSTER, READS: '1' }).ended).stdout.trim()
-  }
-  return journal
+  const CLUSTER = `thread-${thread}`
+  expect(await start({ CLUSTER }).ended).toMatchObject({ code: 7 })
+  return (await start({ CLUSTER, READS: '1' }).ended).stdout.trim()
 }
 
 needs('initdb')('pg.defaults leave a proof of death, with and without a thread', async () => {

@@ -1,3 +1,4 @@
+// @module-tag extended
 /** Tickets and `runOnce` markers outlive real processes on a real PostgreSQL. */
 import { expect } from 'vitest'
 import { needs, newFolder, startPostgres, urlAt } from './servers.ts'

@@ -1,5 +1,5 @@
-// @module-tag slow
-/** Services on real stores, with real faults. These trials take minutes, so `pnpm test` leaves them to `pnpm stores`. */
+// @module-tag extended
+/** Services on real stores, with real faults. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { createNode } from '@holdfast/node'
 import { postgres } from '@holdfast/store-postgres'
@@ -120,6 +120,7 @@ describe('skipped where the store is not installed', () => {
 
   needs('initdb')(
     'a holder that nobody reaches loses its lock before a newcomer gets it',
+    { tags: 'slow' },
     async () => {
       const { port } = await startPostgres()
       const proxy = await startProxy(port)

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A copy of the database has had a cluster of its own, and then takes the place of the live one. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { describe, expect } from 'vitest'

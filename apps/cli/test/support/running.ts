@@ -1,15 +1,13 @@
 /** Processes whose output a test follows. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { test } from 'vitest'
 import { listProcesses } from '../../src/processes/process-list.ts'
 
 export const command: string = fileURLToPath(new URL('../../src/main.ts', import.meta.url))
 export const SOURCE = '--conditions=@holdfast/source'
 
+/** `pnpm test:extended` runs each test at its full size. */
 export const isOnDemand = process.env['MODE'] === 'on-demand'
-/** A test that takes many processes or long waits. `pnpm scenarios` runs it. */
-export const onDemand = test.runIf(isOnDemand)
 
 /** How a process ended, and all that it said. */
 export interface Ended {

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** from-advisory-locks.md, on a real PostgreSQL. */
 
 import { hasPostgres, startPostgres } from '@holdfast/servers'
@@ -15,7 +15,6 @@ import {
   expectOrder,
   expectTurns,
   nothing,
-  onDemand,
   openRoom,
 } from './room.ts'
 import { needPostgres } from './servers.ts'
@@ -149,7 +148,7 @@ test('the inner lock of an owner has a higher fencing token', async () => {
   expect(inner.token).toBeGreaterThan(outer.token)
 })
 
-onDemand('without `anyOrder`, a nested lock behind a waiter is a deadlock', async () => {
+test('without `anyOrder`, a nested lock behind a waiter is a deadlock', async () => {
   const room = await openRoom()
   const task = room.orders.as('task')
   const outer = await enter((work) =>
@@ -161,7 +160,7 @@ onDemand('without `anyOrder`, a nested lock behind a waiter is a deadlock', asyn
   expect(ends.flatMap(({ reason }) => reason ?? [])).toEqual([expect.any(LockDeadlockError)])
 })
 
-onDemand('opposite orders fail one connection, and one owner', async () => {
+test('opposite orders fail one connection, and one owner', async () => {
   const clients = [await openClient(), await openClient()]
   const lock = (at: number, key: number) => clients[at].query(`select pg_advisory_lock(${key})`)
   await Promise.all([lock(0, 42), lock(1, 43)])
@@ -255,7 +254,7 @@ test('only code with both locks excludes the old code and the new', async () => 
   )
 })
 
-onDemand('a restart of the database ends its locks, and none of a cluster on it', async () => {
+test('a restart of the database ends its locks, and none of a cluster on it', async () => {
   // A slow machine may take longer for the restart than a node waits by default.
   const patience = { outageMs: 600_000, aloneMs: 600_000, quickStart: true }
   const store = postgres(openPool())

@@ -1,20 +1,22 @@
-// @module-tag slow
+// @module-tag extended
 /** Holdfast's side of the differences that several pages name. The test of each page has the other side. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { LockLostError, LockTimeoutError, OrphanNotFoundError } from 'holdfast'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import * as example from '../../examples/switching/any-lock.ts'
 import { withHoldfast } from '../../examples/switching/redlock.ts'
-import { enter, expectGuards, expectOrder, nothing, onDemand, openRoom } from './room.ts'
+import { enter, expectGuards, expectOrder, nothing, openRoom } from './room.ts'
 
-test('the set-up reaches a node', async () => {
+test('the set-up reaches a node', { tags: 'slow' }, async () => {
   const room = await openRoom()
   const { cluster, orders } = await example.setUp(room.node.address)
   onTestFinished(() => cluster.close())
   await expectGuards(withHoldfast(orders).run, room.isFree)
 })
 
-test('waiters are served in order, and each has a higher fencing token', async () => {
+test('waiters are served in order, and each has a higher fencing token', {
+  tags: 'slow',
+}, async () => {
   const room = await openRoom()
   const tokens: bigint[] = []
   const guards = [room.orders, room.others, room.orders, room.others].map(
@@ -24,7 +26,9 @@ test('waiters are served in order, and each has a higher fencing token', async (
   expect(tokens.map((token, at) => at === 0 || token > tokens[at - 1])).toEqual(Array(4).fill(true))
 })
 
-test('the signal of a lost lock aborts before the next grant, and the function runs on', async () => {
+test('the signal of a lost lock aborts before the next grant, and the function runs on', {
+  tags: 'slow',
+}, async () => {
   const room = await openRoom()
   const holder = await enter(withHoldfast(room.orders).run)
   const next = room.others.request('order/42', () => holder.signal.aborted)
@@ -40,7 +44,7 @@ test('a nested request waits for its own lock', async () => {
   await expect(orders.request('order/42', nested)).rejects.toThrow(LockTimeoutError)
 })
 
-onDemand('no time ends a forgotten lock, a nested wait, or a circle without owners', async () => {
+test('no time ends a forgotten lock, a nested wait, or a circle without owners', async () => {
   const room = await openRoom()
   const ended = vi.fn()
   await room.orders.acquire('forgotten')
@@ -53,7 +57,9 @@ onDemand('no time ends a forgotten lock, a nested wait, or a circle without owne
   expect([await room.isFree('forgotten'), ended.mock.calls]).toEqual([false, []])
 })
 
-test('a ticket keeps the lock busy after its program has ended, and works once', async () => {
+test('a ticket keeps the lock busy after its program has ended, and works once', {
+  tags: 'slow',
+}, async () => {
   const room = await openRoom()
   const send = vi.fn(async (_ticket: string) => undefined)
   await example.giveAway(room.orders, send)

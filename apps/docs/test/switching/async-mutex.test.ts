@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** from-async-mutex.md, with the package async-mutex. */
 import { E_CANCELED, E_TIMEOUT, withTimeout } from 'async-mutex'
 import { LockTimeoutError } from 'holdfast'

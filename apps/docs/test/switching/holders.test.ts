@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** What becomes of each kind of lock when its process blocks, is killed, or ends. */
 import { existsSync, mkdtempSync, rmdirSync, rmSync, utimesSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -7,9 +7,9 @@ import { fileURLToPath } from 'node:url'
 import { startPostgres } from '@holdfast/servers'
 import { Redis } from 'ioredis'
 import lockfile from 'proper-lockfile'
-import { expect, onTestFinished } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { type Program, startProgram } from '../program.ts'
-import { nothing, onDemand, openRoom } from './room.ts'
+import { nothing, openRoom } from './room.ts'
 import { needPostgres, needRedis, startRedis } from './servers.ts'
 
 async function startHolder(kind: string, place: string, then = 'blocks'): Promise<Program> {
@@ -42,7 +42,7 @@ function makePath(): string {
   return mkdtempSync(join(folder, 'data-'))
 }
 
-onDemand('a lock stays while its program blocks, and ends with a kill', async () => {
+test('a lock stays while its program blocks, and ends with a kill', async () => {
   const room = await openRoom()
   const holder = await startHolder('holdfast', room.node.address)
   await outlastHoldfast()
@@ -51,7 +51,7 @@ onDemand('a lock stays while its program blocks, and ends with a kill', async ()
   await room.others.request('plain', { timeoutMs: 30_000 }, nothing)
 })
 
-onDemand('a redlock stays while its program blocks, and after a kill', async (context) => {
+test('a redlock stays while its program blocks, and after a kill', async (context) => {
   needRedis(context)
   const server = await startRedis()
   const redis = new Redis(server.url)
@@ -62,22 +62,19 @@ onDemand('a redlock stays while its program blocks, and after a kill', async (co
   expect(await redis.exists('order/42')).toBe(1)
 })
 
-onDemand(
-  'an advisory lock stays while its program blocks, and ends with a kill',
-  async (context) => {
-    needPostgres(context)
-    const server = await startPostgres()
-    onTestFinished(() => server.stop())
-    const isFree = async () => (await server.sql('select pg_try_advisory_lock(42) as free'))[0].free
-    const holder = await startHolder('advisory', server.urlOf())
-    await outlastHoldfast()
-    expect(await isFree()).toBe(false)
-    await kill(holder)
-    await expect.poll(() => isFree()).toBe(true)
-  },
-)
+test('an advisory lock stays while its program blocks, and ends with a kill', async (context) => {
+  needPostgres(context)
+  const server = await startPostgres()
+  onTestFinished(() => server.stop())
+  const isFree = async () => (await server.sql('select pg_try_advisory_lock(42) as free'))[0].free
+  const holder = await startHolder('advisory', server.urlOf())
+  await outlastHoldfast()
+  expect(await isFree()).toBe(false)
+  await kill(holder)
+  await expect.poll(() => isFree()).toBe(true)
+})
 
-onDemand('the directory of a blocked or killed program stays until it is 10 s old', async () => {
+test('the directory of a blocked or killed program stays until it is 10 s old', async () => {
   const path = makePath()
   await kill(await startHolder('lockfile', path))
   // The test sets the age, so that the speed of the machine does not count.
@@ -89,7 +86,7 @@ onDemand('the directory of a blocked or killed program stays until it is 10 s ol
   expect([isLockedAt(3_500), isLockedAt(10_500)]).toEqual([true, false])
 })
 
-onDemand('an unheard loss ends a process with proper-lockfile', async () => {
+test('an unheard loss ends a process with proper-lockfile', async () => {
   const path = makePath()
   const holder = await startHolder('lockfile', path, 'serves')
   rmdirSync(`${path}.lock`)
@@ -97,7 +94,7 @@ onDemand('an unheard loss ends a process with proper-lockfile', async () => {
   expect(holder.lines.join()).toContain('ECOMPROMISED')
 })
 
-onDemand('at the end of its script, a process stays alive only with Holdfast', async () => {
+test('at the end of its script, a process stays alive only with Holdfast', async () => {
   const [room, path] = [await openRoom(), makePath()]
   await startHolder('holdfast', room.node.address, 'ends')
   const holder = await startHolder('lockfile', path, 'ends')

@@ -49,10 +49,3 @@ test.each([
 ])('from-%s.md names the version that is tested: %s', (name, version) => {
   expect(read(`guides/from-${name}.md`)).toContain(version)
 })
-
-test('CI runs these tests with both servers', () => {
-  const ci = read('../../.ci/run')
-  expect(ci).toMatch(/micromamba create .* postgresql .*redis-server\n[\s\S]* stores\n/)
-  const { scripts } = JSON.parse(read('../../package.json'))
-  expect(scripts.stores).toMatch(/--mode on-demand .*docs\/test\/switching/)
-})

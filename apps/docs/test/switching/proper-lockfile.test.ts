@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** from-proper-lockfile.md, with the package proper-lockfile in a temporary folder. */
 import {
   existsSync,
@@ -20,7 +20,6 @@ import {
   expectGuards,
   expectTurns,
   nothing,
-  onDemand,
   openRoom,
   untilAborted,
 } from './room.ts'
@@ -103,22 +102,19 @@ test('the code that listens for a loss unlocks like any other', async () => {
   await expectGuards(example.withLockfile(path).hear, async () => !(await lockfile.check(path)))
 })
 
-onDemand(
-  'proper-lockfile hears of a loss only after another program could have the lock',
-  async () => {
-    const { path } = makeFiles()
-    const seen: unknown[] = []
-    const lose = async (signal) => {
-      rmdirSync(`${path}.lock`)
-      seen.push(lockfile.checkSync(path), signal.aborted)
-      await untilAborted(signal).catch(nothing)
-    }
-    await expect(example.withLockfile(path).hear(lose)).rejects.toMatchObject({
-      code: 'ECOMPROMISED',
-    })
-    expect(seen).toEqual([false, false])
-  },
-)
+test('proper-lockfile hears of a loss only after another program could have the lock', async () => {
+  const { path } = makeFiles()
+  const seen: unknown[] = []
+  const lose = async (signal) => {
+    rmdirSync(`${path}.lock`)
+    seen.push(lockfile.checkSync(path), signal.aborted)
+    await untilAborted(signal).catch(nothing)
+  }
+  await expect(example.withLockfile(path).hear(lose)).rejects.toMatchObject({
+    code: 'ECOMPROMISED',
+  })
+  expect(seen).toEqual([false, false])
+})
 
 test('only code with both locks excludes the old code and the new', async () => {
   const [{ path }, room] = [makeFiles(), await openRoom('paths')]

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** from-redlock.md, with the package redlock on a real Redis. */
 import { LockLostError, LockTimeoutError } from 'holdfast'
 import { Redis } from 'ioredis'
@@ -7,15 +7,7 @@ import Redlock4 from 'redlock-4'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { setUp } from '../../examples/switching/any-lock.ts'
 import * as example from '../../examples/switching/redlock.ts'
-import {
-  enter,
-  expectBridge,
-  expectGuards,
-  nothing,
-  onDemand,
-  openRoom,
-  untilAborted,
-} from './room.ts'
+import { enter, expectBridge, expectGuards, nothing, openRoom, untilAborted } from './room.ts'
 import { hasRedis, needRedis, startRedis } from './servers.ts'
 
 let server: Awaited<ReturnType<typeof startRedis>>
@@ -183,7 +175,7 @@ test('a lost lock stops the second step with Holdfast', async () => {
   expect(ship).not.toHaveBeenCalled()
 })
 
-onDemand('redlock hears of a lost key only after another program has the lock', async () => {
+test('redlock hears of a lost key only after another program has the lock', async () => {
   const [calls, ship] = [example.withRedlock(redlock), vi.fn(nothing)]
   const seen: unknown[] = []
   const lose = async (signal) => {
@@ -195,7 +187,7 @@ onDemand('redlock hears of a lost key only after another program has the lock', 
   expect([seen, ship.mock.calls]).toEqual([[true, false, expect.any(ExecutionError)], []])
 })
 
-onDemand('a nested redlock fails after ten retries, 200 ms apart', async () => {
+test('a nested redlock fails after ten retries, 200 ms apart', async () => {
   const { run } = example.withRedlock(redlock)
   const error = await run(() => run(nothing)).catch((thrown) => thrown)
   expect([error.name, error.attempts.length]).toEqual(['ExecutionError', 11])

@@ -2,11 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Cluster, Lockspace } from 'holdfast'
 import { createNode } from 'holdfast/node'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, onTestFinished, vi } from 'vitest'
 import type { Work } from '../../examples/switching/any-lock.ts'
-
-/** A test that waits for seconds. `pnpm stores` and `pnpm scenarios` run it. */
-export const onDemand = test.runIf(process.env['MODE'] === 'on-demand')
 
 /** Code that runs some work under a lock. */
 export type Guard = (work: Work) => Promise<unknown>

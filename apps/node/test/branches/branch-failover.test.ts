@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A lock is taken only where it would survive the failure of the node. */
 import { expect, test, vi } from 'vitest'
 import { FirstLeases } from '../../src/machine/sessions/first-leases.ts'

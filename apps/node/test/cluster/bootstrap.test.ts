@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** Nodes that are started as operators start them over the years: they gather, and never make two clusters of one name. */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A client refuses to go on while two clusters answer at its addresses, and only then. */
 import { once } from 'node:events'
 import { createServer } from 'node:net'
@@ -25,7 +25,7 @@ async function start(port = 0, more = {}) {
 const joining = (name: string, { address }) =>
   start(0, { name, join: true, peers: [{ node: 'n1', address }] })
 
-test('no call gets a lock, until one of the clusters has stopped', async () => {
+test('no call gets a lock, until one of the clusters has stopped', { tags: 'slow' }, async () => {
   const [one, other] = [await start(), await start()]
   const addresses = [one.address, other.address]
   const refusal = { name: 'ConnectError', message: expect.stringContaining(TWO) }

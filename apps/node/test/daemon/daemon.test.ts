@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** What a daemon meets in the outside world: a log that fails, slow starts, and renewed certificates. */
 import { mkdir, rename, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** Nothing that a client or a peer does during a node's start halts the node. */
 import { once } from 'node:events'
 import { connect as connectTcp } from 'node:net'

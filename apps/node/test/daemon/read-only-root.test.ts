@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A single-node cluster can write only its data folder. */
 import { connect } from '@holdfast/client'
 import { expect, test, vi } from 'vitest'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A single-node cluster restarts gracefully, with a real disk and real connections, while programs hold locks. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -13,7 +13,6 @@ import { expect, test } from 'vitest'
 import { createNode, type Node, type NodeEvent, type NodeOptions } from '../../src/index.ts'
 import type { BlockingOrder } from '../support/blocking-program.ts'
 import { type NodeProcess, startNodeProcess } from '../support/node-process.ts'
-import { isSweep } from '../support/sweep.ts'
 
 const token = 'a-token-for-clients'
 const bytes = Uint8Array.of(1, 2, 3)
@@ -70,6 +69,7 @@ async function grantedIn(cluster: Cluster): Promise<readonly unknown[]> {
 
 test.concurrent.for([0, 60_000])(
   'a program keeps its locks with all that they have (mayBlockMs %i), and the next holder waits',
+  { tags: 'slow' },
   async (mayBlockMs, { expect }) => {
     await using node = await machine()
     await using holder = await node.connect({ mayBlockMs, patienceMs: 0 })
@@ -104,7 +104,9 @@ test.concurrent.for([0, 60_000])(
   },
 )
 
-test.concurrent('a lock is lost before its saved time ends, and is granted again only after that', async () => {
+test.concurrent('a lock is lost before its saved time ends, and is granted again only after that', {
+  tags: 'slow',
+}, async () => {
   await using node = await machine({ restartMs: 4_000 })
   const holder = await node.connect()
   const lock = await holder.lockspace('restart').acquire('a')
@@ -258,30 +260,29 @@ test.concurrent('in a new container, without its data folder and `/tmp`, the nod
   expect(lock.held).toBe(false)
 })
 
-if (isSweep)
-  test('the record takes as many values as its bytes allow, and all locks survive', async () => {
-    await using node = await machine()
-    await using holder = await node.connect()
-    await using late = await node.connect()
-    const longest = (at: number): Uint8Array =>
-      new Uint8Array(255).fill(128 + (at % 100)).fill(128 + Math.floor(at / 100), 0, 1)
-    const value = new Uint8Array(1_024)
-    const range = { start: 2n ** 62n, end: 2n ** 63n }
-    const terms = { useValue: true, owner: '€'.repeat(64), persistent: true, range }
-    const take = async (at: number) => {
-      const lock = await holder.lockspace(longest(0)).acquire(longest(at), terms)
-      await lock.convert('EX', { value })
-    }
-    // The node shares this thread. On a busy machine all calls at once would keep it from its pings.
-    for (let from = 0; from < 6_200; from += 100)
-      await Promise.all(Array.from({ length: 100 }, (_, at) => take(from + at)))
-    const ask = (_: unknown, at: number) => late.lockspace('more').acquire(`${at}`)
-    await Promise.all(Array.from({ length: 6_201 }, ask))
-    await node.stop()
-    await node.start()
-    const restored = () => node.events.find(({ kind }) => kind === 'locks-restored')
-    await expect.poll(restored).toMatchObject({ programs: 2 })
-    // The answer comes when both programs are back.
-    await late.lockspace('more').request('last', () => undefined)
-    expect((await listed(holder)).length).toBe(6_200 + 6_201)
-  })
+test('the record takes as many values as its bytes allow, and all locks survive', async () => {
+  await using node = await machine()
+  await using holder = await node.connect()
+  await using late = await node.connect()
+  const longest = (at: number): Uint8Array =>
+    new Uint8Array(255).fill(128 + (at % 100)).fill(128 + Math.floor(at / 100), 0, 1)
+  const value = new Uint8Array(1_024)
+  const range = { start: 2n ** 62n, end: 2n ** 63n }
+  const terms = { useValue: true, owner: '€'.repeat(64), persistent: true, range }
+  const take = async (at: number) => {
+    const lock = await holder.lockspace(longest(0)).acquire(longest(at), terms)
+    await lock.convert('EX', { value })
+  }
+  // The node shares this thread. On a busy machine all calls at once would keep it from its pings.
+  for (let from = 0; from < 6_200; from += 100)
+    await Promise.all(Array.from({ length: 100 }, (_, at) => take(from + at)))
+  const ask = (_: unknown, at: number) => late.lockspace('more').acquire(`${at}`)
+  await Promise.all(Array.from({ length: 6_201 }, ask))
+  await node.stop()
+  await node.start()
+  const restored = () => node.events.find(({ kind }) => kind === 'locks-restored')
+  await expect.poll(restored).toMatchObject({ programs: 2 })
+  // The answer comes when both programs are back.
+  await late.lockspace('more').request('last', () => undefined)
+  expect((await listed(holder)).length).toBe(6_200 + 6_201)
+})

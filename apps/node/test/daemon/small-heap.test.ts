@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** The daemon steers V8 by flags, so a release of Node.js could end that without a word. */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** Busy replicas, as real processes, whose programs have locks at each other's nodes. */
 import { fork } from 'node:child_process'
 import { on } from 'node:events'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A program has one address: that of a balancer, or that of one node. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A program with one `unix:` address keeps its locks when its node goes, as it does with any other address. */
 import { once } from 'node:events'
 import { mkdir, symlink } from 'node:fs/promises'

@@ -1,5 +1,5 @@
-// @module-tag slow
-/** Three processes update one file by three paths, while the first node is killed. `pnpm sweep` runs this. */
+// @module-tag extended
+/** Three processes update one file by three paths, while the first node is killed. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { link, readFile, symlink, writeFile } from 'node:fs/promises'
@@ -10,7 +10,6 @@ import getPort from 'get-port'
 import { expect, onTestFinished, test } from 'vitest'
 import { folderOfTest } from '../support/folder.ts'
 import { startNodeProcess } from '../support/node-process.ts'
-import { isSweep } from '../support/sweep.ts'
 
 const [clientToken, peerToken] = ['a-token-for-the-clients', 'a-token-for-the-nodes']
 
@@ -42,7 +41,7 @@ async function startWorker(addresses, path, number) {
   return (word = 'tell') => child.send(word) && hear()
 }
 
-test.runIf(isSweep)('no update is lost, no token falls, and no lock is lost', async () => {
+test('no update is lost, no token falls, and no lock is lost', async () => {
   const folder = await folderOfTest()
   const paths = ['file', 'hard', 'soft'].map((name) => join(folder, name))
   await writeFile(paths[0], new Uint8Array(8 * 16))

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { getEventListeners } from 'node:events'
 import { connect, LockTimeoutError } from '@holdfast/client'
 import { afterAll, expect, test } from 'vitest'

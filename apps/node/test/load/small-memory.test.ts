@@ -1,10 +1,9 @@
-// @module-tag slow
+// @module-tag extended
 import { type Cluster, connect, type Lock, LockQuotaError } from '@holdfast/client'
 import { expect, test } from 'vitest'
 import { heapBytesMax, MIB } from '../../src/host/heap-size.ts'
 import { isShortAt } from '../../src/host/memory.ts'
 import { startNodeProcess } from '../support/node-process.ts'
-import { isSweep } from '../support/sweep.ts'
 
 const token = 'a-token-for-the-clients'
 
@@ -69,15 +68,14 @@ test.each([
   expect(found).toBe(truth)
 })
 
-if (isSweep)
-  test('a node has room to convert all the locks that it has accepted', async () => {
-    await using node = await startNodeProcess({
-      node: { name: 'n1', listen: { port: 0 }, clientToken: token },
-      flags: ['--max-old-space-size=64', '--max-semi-space-size=4'],
-    })
-    await using cluster = await connect(node.address, { token })
-    const { locks, error } = await takeAll(cluster, { useValue: false, nameLength: 8 })
-    expect(String(error)).toContain('locks already')
-    await Promise.all(locks.map((lock) => lock.convert('PR')))
-    expect([node.lastWords(), locks.every((lock) => lock.held)]).toEqual(['', true])
+test('a node has room to convert all the locks that it has accepted', async () => {
+  await using node = await startNodeProcess({
+    node: { name: 'n1', listen: { port: 0 }, clientToken: token },
+    flags: ['--max-old-space-size=64', '--max-semi-space-size=4'],
   })
+  await using cluster = await connect(node.address, { token })
+  const { locks, error } = await takeAll(cluster, { useValue: false, nameLength: 8 })
+  expect(String(error)).toContain('locks already')
+  await Promise.all(locks.map((lock) => lock.convert('PR')))
+  expect([node.lastWords(), locks.every((lock) => lock.held)]).toEqual(['', true])
+})

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** Queries give complete answers under load. */
 import { expect, test } from 'vitest'
 import { namesOf } from '../support/busy-programs.ts'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { execFileSync } from 'node:child_process'
 import { mkdtemp, open, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -25,7 +25,7 @@ test('a user with a quota of one adopts and redeems its only lock, and gets no s
 })
 
 test('an orphan and its adopter count as one while a remote master decides', {
-  tags: ['slow'],
+  tags: 'slow',
 }, async () => {
   const { as, all } = await startThree(withQuota(3))
   const names = ['a', 'b']

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A call of `runOnce` while the store of its cluster is away. */
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'

@@ -191,7 +191,7 @@ test.each([false, true])('a write may await close (writeBack: %s)', async (write
   await expect.poll(() => stored).toBe(2)
 })
 
-test('a close gives up on a flush that keeps failing', { tags: ['slow'] }, async () => {
+test('a close gives up on a flush that keeps failing', { tags: 'slow' }, async () => {
   await cacheOf(cluster, { flush: () => Promise.reject('no'), writeBack }).write(add)
   await cluster.close()
   expect(errors.at(-1)).toMatchObject({ message: expect.stringContaining('keeps failing') })

@@ -11,7 +11,7 @@ import {
 import { webLocks } from '../../src/web-locks/index.ts'
 import { playSeeds, Room } from './interleavings.ts'
 
-/** `pnpm sweep` plays enough for each planted mistake that the tests were tried with. */
+/** `pnpm test:extended sweep` plays enough for each planted mistake that the tests were tried with. */
 const seeds = process.env['MODE'] === 'on-demand' ? 60 : 12
 
 test('requestAll: nobody shares a name, and nobody waits in a cycle', async () => {

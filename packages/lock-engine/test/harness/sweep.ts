@@ -1,4 +1,4 @@
-/** `pnpm sweep` plays the long random tests in full. The test command plays the first part of each. */
+/** `pnpm test:extended sweep` plays the long random tests in full. The test command plays the first part of each. */
 export const isSweep = process.env['MODE'] === 'on-demand'
 
 /** The part of a full number of seeds or calls that this run plays. */

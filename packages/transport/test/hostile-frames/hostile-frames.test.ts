@@ -8,7 +8,7 @@ import { HOSTILE_PACKETS, isNote, type Note, notes } from './packets.ts'
 
 const FRAME_MS_MAX = 5
 const RUNS_MAX = 400
-/** `pnpm sweep` plays the random tests in full, and measures. The test command plays a tenth. */
+/** `pnpm test:extended sweep` plays the random tests in full, and measures. The test command plays a tenth. */
 const isSweep = process.env['MODE'] === 'on-demand'
 const partOf = (full: number): number => (isSweep ? full : full / 10)
 
@@ -147,10 +147,10 @@ describe('a hostile packet', () => {
   })
 })
 
-it.runIf(isSweep).each([
+it.each([
   ['frame', createCodec(), HOSTILE_FRAMES],
   ['packet', createPacketCodec({ hot: notes }), HOSTILE_PACKETS],
-])('a hostile %s costs at most 5 ms', (_, codec, all) => {
+])('a hostile %s costs at most 5 ms', { tags: 'extended' }, (_, codec, all) => {
   for (const { name, build } of all) {
     const frame = build()
     const ms = quickestMs(() => codec.decode(frame))

@@ -1,8 +1,9 @@
 /** All that `.ci/run` leaves out, in steps of some minutes at most. */
 import { execFileSync } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { root } from '../gates.ts'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { packageOf, root } from '../gates.ts'
+import { tiersOf } from '../tiers.ts'
 import { hashOf, readSources } from './sources.ts'
 import type { Step } from './step.ts'
 
@@ -13,6 +14,7 @@ const VITEST = 'vitest run --reporter=verbose'
 const ON_DEMAND = `${VITEST} --mode on-demand`
 const UPGRADES = 'apps/cli/test/releases/under-load.test.ts'
 const REFUSALS = 'apps/cli/test/releases/refused.test.ts'
+const UPGRADE_FILES = new Set([UPGRADES, REFUSALS])
 
 const isCode = (path: string): boolean => !/\.(md|png|svg)$/.test(path)
 const isTest = (path: string): boolean => path.endsWith('.test.ts')
@@ -30,6 +32,21 @@ const WORLDS = {
   programs: [' --programs', 4, 250],
   long: [' --long', 8, 25],
 } as const
+
+/** A test file belongs to the first suite that matches. */
+const SUITES = [
+  { name: 'stores', at: /^(apps\/cli\/test\/stores|packages\/store)/ },
+  { name: 'scenarios', at: /^apps\/cli\// },
+  { name: 'manual', at: /^apps\/docs\//, readsPages: true },
+  { name: 'deployment', at: /^apps\/chart\//, readsPages: true },
+  {
+    name: 'consumers',
+    at: /^tooling\/publish\/everywhere\//,
+    readsPages: true,
+    run: `${VITEST} --config tooling/publish/everywhere/vitest.config.ts`,
+  },
+  { name: 'sweep', at: /^/ },
+]
 
 const NEMESIS = {
   faults: '',
@@ -63,7 +80,7 @@ export function allSteps(firstSeed?: number): readonly Step[] {
   const seed = (1 + Number.parseInt(hashOf(sources, isSimulated).slice(0, 7), 16)) * 100_000
   return [
     ...upgradeSteps(),
-    ...testSteps([...sources.keys()].filter(isTest)),
+    ...testSteps([...sources.keys()].filter((path) => isTest(path) && !UPGRADE_FILES.has(path))),
     ...trialSteps('nemesis', `${NODE} tooling/nemesis/src/main.ts`, NEMESIS),
     ...trialSteps('nemesis/many-locks', 'node tooling/nemesis/src/many-locks/trial.ts', MANY_LOCKS),
     ...swarmSteps(firstSeed ?? seed),
@@ -72,10 +89,11 @@ export function allSteps(firstSeed?: number): readonly Step[] {
 }
 
 /** No test depends on another test's file. */
-function readsOf(file: string, readsPages = false): Step['reads'] {
-  const isInReach = (path: string): boolean =>
-    [undefined, privateToolOf(file)].includes(privateToolOf(path))
-  return (path) => (isTest(path) ? path === file : readsPages || (isCode(path) && isInReach(path)))
+function readsOf(files: readonly string[], readsPages = false): Step['reads'] {
+  const tools = new Set([undefined, ...files.map(privateToolOf)])
+  const isInReach = (path: string): boolean => tools.has(privateToolOf(path))
+  return (path) =>
+    isTest(path) ? files.includes(path) : readsPages || (isCode(path) && isInReach(path))
 }
 
 /** One step for each trial of this long file, and one for all its other tests. */
@@ -85,7 +103,7 @@ function upgradeSteps(): readonly Step[] {
   const step = (name: string, pattern: string, file = UPGRADES): Step => ({
     name: `upgrade/${name.replaceAll(' ', '-').toLowerCase()}`,
     command: `${ON_DEMAND} ${file} -t '${pattern}'`,
-    reads: readsOf(file),
+    reads: readsOf([file]),
   })
   return [
     ...trials.map((trial) => step(trial, trial)),
@@ -94,59 +112,24 @@ function upgradeSteps(): readonly Step[] {
   ]
 }
 
-/** One step for each file. The first suite that matches has it. */
+/**
+ * Every test file runs whole, and with its random tests at full size, so that no test can be left out. A file with
+ * extended tests is a step of its own. The other files of a package share one.
+ */
 function testSteps(files: readonly string[]): readonly Step[] {
-  const all = () => true
-  const consumers = `${VITEST} --config tooling/publish/everywhere/vitest.config.ts`
-  const suites = [
-    // CI runs these in full, but lacks some programs.
-    {
-      name: 'stores',
-      at: /^(apps\/cli\/test\/stores|packages\/store|apps\/docs\/test\/switching)/,
-      has: (file: string) => /Kubernetes|pgbouncer|\bnft\b/.test(read(file)),
-    },
-    {
-      name: 'scenarios',
-      at: /^apps\/cli\//,
-      has: (file: string) => ![UPGRADES, REFUSALS].includes(file) && knowsMode(file),
-    },
-    { name: 'manual', at: /^apps\/docs\/test\//, has: all, readsPages: true },
-    { name: 'deployment', at: /^apps\/chart\//, has: all, readsPages: true },
-    {
-      name: 'consumers',
-      at: /^tooling\/publish\/everywhere\//,
-      has: all,
-      readsPages: true,
-      run: consumers,
-    },
-    { name: 'sweep', at: /^(?!tooling\/check)/, has: knowsMode },
-  ]
-  const owned = Map.groupBy(files, (file) => suites.find(({ at }) => at.test(file)))
-  return suites.flatMap((suite) =>
-    (owned.get(suite) ?? [])
-      .filter((file) => suite.has(file))
-      .map((file) => ({
-        name: `${suite.name}/${file.replace(/^\w+\/|\/(test|everywhere)(?=\/)|\.test\.ts$/g, '')}`,
-        command: `${BUILD} ${suite.run ?? ON_DEMAND} ${file}`,
-        reads: readsOf(file, suite.readsPages),
-      })),
+  const owned = Map.groupBy(files, (file) => SUITES.find(({ at }) => at.test(file)))
+  return SUITES.flatMap((suite) =>
+    [...Map.groupBy(owned.get(suite) ?? [], stepOf)].map(([name, own]) => ({
+      name: `${suite.name}/${name.replace(/^\w+\/|\/(test|everywhere)(?=\/)|\.test\.ts$/g, '')}`,
+      command: `${BUILD} ${suite.run ?? ON_DEMAND} ${own.join(' ')}`,
+      reads: readsOf(own, suite.readsPages),
+    })),
   )
 }
 
-const read = (file: string): string => readFileSync(join(root, file), 'utf8')
-
-/** True if the test, or a helper that it imports, may do more in the mode `on-demand`. */
-function knowsMode(test: string): boolean {
-  const files = new Set([test])
-  for (const file of files) {
-    const text = read(file)
-    if (text.includes("'on-demand'")) return true
-    for (const specifier of text.match(/(?<=from ')\.[^']*\.ts/g) ?? []) {
-      const path = join(dirname(file), specifier)
-      if (!path.includes('/src/') && existsSync(join(root, path))) files.add(path)
-    }
-  }
-  return false
+function stepOf(file: string): string {
+  const isExtended = tiersOf(readFileSync(join(root, file), 'utf8')).has('extended')
+  return isExtended || file.includes('/everywhere/') ? file : `${packageOf(file)}/others`
 }
 
 function trialSteps(

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { once } from 'node:events'
 import { request } from 'node:http'
 import { expect, test, vi } from 'vitest'
@@ -9,7 +9,9 @@ async function statusOf(address: string, options = {}) {
   return response.resume().statusCode
 }
 
-test('only the whole address opens the console, only from its own page, and only to read', async () => {
+test('only the whole address opens the console, only from its own page, and only to read', {
+  tags: 'slow',
+}, async () => {
   await using served = await serve()
   await using other = await serve()
   const { origin, hostname, pathname } = new URL(served.address)
@@ -36,7 +38,7 @@ test('only the whole address opens the console, only from its own page, and only
   }
 })
 
-test('the console shows only what its user may read', async () => {
+test('the console shows only what its user may read', { tags: 'slow' }, async () => {
   await using served = await serve(['shop'])
   const program = await served.program('worker')
   for (const space of ['payroll', 'shop']) {

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import { createInterface } from 'node:readline'
@@ -31,7 +31,7 @@ const locksOf = (search) => Array.fromAsync(cluster.locks({ filter: { search } }
 const ends = async (call, outcome) => expect(await call).toMatchObject({ outcome })
 const job = (name, more = {}) => ({ lock: 1, name, atLeastMs: 60_000, dueAt: Date.now(), ...more })
 
-test('a semaphore is shared with Node.js, beside plain locks', async () => {
+test('a semaphore is shared with Node.js, beside plain locks', { tags: 'slow' }, async () => {
   const { call } = await programOf(agent)
   const [pool, slot] = [semaphore(space, 'pöol', { slots: 3 }), { name: 'pöol', slots: 3 }]
   await ends(call('slot', { ...slot, lock: 1, weight: 2 }), 'granted')
@@ -60,7 +60,9 @@ test('a semaphore is shared with Node.js, beside plain locks', async () => {
   await expect.poll(() => locksOf('pöol')).toEqual([])
 })
 
-test('leaders and followers see those of Node.js, and who holds a lock', async () => {
+test('leaders and followers see those of Node.js, and who holds a lock', {
+  tags: 'slow',
+}, async () => {
   const [leader, { call, all }] = [await programOf(agent, 'go'), await programOf(agent)]
   const [name, election] = ['boss', leaderElection(space, 'boss')]
   expect(await call('leader', { name })).toEqual({ kind: 'completion', call: 0, outcome: 'done' })
@@ -79,7 +81,7 @@ test('leaders and followers see those of Node.js, and who holds a lock', async (
   expect(await election.lead('js', () => call('leader', { name }))).toMatchObject({ about: 'js' })
 })
 
-test('a job runs once, also when its program exits', async () => {
+test('a job runs once, also when its program exits', { tags: 'slow' }, async () => {
   const [one, other, early] = [
     await programOf(agent),
     await programOf(agent),

@@ -44,17 +44,16 @@ describe.skipIf(!hasGo)('the sources (skipped where go is not installed)', () =>
     expect(await run(['gofmt', '-s', '-d', '.'])).toBe('')
   })
 
-  test.for(['linux', 'darwin', 'windows'])(
-    'go vet finds nothing for %s',
-    { tags: 'slow' },
-    async (GOOS) => {
-      expect(await run(['go', 'vet', './...'], { ...process.env, GOOS })).toBe('')
-    },
-  )
+  async function vet(GOOS: string): Promise<void> {
+    expect(await run(['go', 'vet', './...'], { ...process.env, GOOS })).toBe('')
+  }
+
+  test('go vet finds nothing', { tags: 'slow' }, () => vet('linux'))
+  test.for(['darwin', 'windows'])('go vet finds nothing for %s', { tags: 'extended' }, vet)
 
   test.skipIf(!has('staticcheck'))(
     'staticcheck finds nothing (skipped where staticcheck is not installed)',
-    { tags: 'slow' },
+    { tags: 'extended' },
     async () => {
       expect(await run(['staticcheck', '-checks', 'all', './...'])).toBe('')
     },
@@ -63,7 +62,7 @@ describe.skipIf(!hasGo)('the sources (skipped where go is not installed)', () =>
 
 describe.skipIf(!hasGo)(
   'on a cluster (skipped where go is not installed)',
-  { tags: 'slow' },
+  { tags: 'extended' },
   () => {
     let stage: Stage
     beforeAll(async () => {
@@ -83,21 +82,25 @@ describe.skipIf(!hasGo)(
       })
     }
 
-    test.skipIf(!has('gcc'))('go test -race (skipped where gcc is not installed)', async () => {
-      const { socket } = await stage.startAgent()
-      const shared = stage.cluster.lockspace('shared')
-      const ready = Promise.withResolvers<void>()
-      const words = ['go', 'test', '-race', '-count=1', '-timeout=5m', '-v', './...']
-      const [output] = await Promise.all([
-        ready.promise.then(() => run(words, { ...stage.env, STAGE_AGENT: socket })),
-        playNode(shared, ready.resolve),
-      ])
-      expect(output).toContain('--- PASS: TestGoroutinesTakeTurnsWithRisingTokens')
-      expect(output).not.toContain('--- SKIP')
-      expect(await runOnce(shared, 'run by Go', ONCE, () => undefined)).toBe(false)
-    })
+    test.skipIf(!has('gcc'))(
+      'go test -race (skipped where gcc is not installed)',
+      { tags: 'slow' },
+      async () => {
+        const { socket } = await stage.startAgent()
+        const shared = stage.cluster.lockspace('shared')
+        const ready = Promise.withResolvers<void>()
+        const words = ['go', 'test', '-race', '-count=1', '-timeout=5m', '-v', './...']
+        const [output] = await Promise.all([
+          ready.promise.then(() => run(words, { ...stage.env, STAGE_AGENT: socket })),
+          playNode(shared, ready.resolve),
+        ])
+        expect(output).toContain('--- PASS: TestGoroutinesTakeTurnsWithRisingTokens')
+        expect(output).not.toContain('--- SKIP')
+        expect(await runOnce(shared, 'run by Go', ONCE, () => undefined)).toBe(false)
+      },
+    )
 
-    test('locks survive 20,000 goroutines', { tags: 'extended' }, async () => {
+    test('locks survive 20,000 goroutines', async () => {
       const { socket } = await stage.startAgent()
       const words = 'go test -count=1 -v -run=TestLoad . -crowd=20000 -busy=30s -derive'.split(' ')
       const output = await run(words, { ...stage.env, STAGE_AGENT: socket })

@@ -38,7 +38,7 @@ describe.skipIf(lacks('python3'))('with a cluster (needs python3)', () => {
       ...more,
     })
 
-  describe.skipIf(lacks('pytest'))('pytest (needs pytest)', { tags: 'slow' }, () => {
+  describe.skipIf(lacks('pytest'))('pytest (needs pytest)', () => {
     test.concurrent.each([
       'test/test_processes.py',
       'test/test_stops.py',
@@ -46,7 +46,7 @@ describe.skipIf(lacks('python3'))('with a cluster (needs python3)', () => {
       'test/test_rules.py test/test_decorator.py test/test_deadlocks.py test/test_reusable.py',
       'test/test_interrupts.py test/test_order.py',
       '-p holdfast.pytest_plugin test/test_recipes.py test/test_services.py',
-    ])('passes %s', async (files) => {
+    ])('passes %s', { tags: 'slow' }, async (files) => {
       expect(await pytest(files.split(' '))).toMatch(/\d+ passed in/)
     })
 

@@ -19,7 +19,7 @@ test.skipIf(lacks('mypy'))(
 
 test.skipIf(lacks('python3', ['-c', 'import ensurepip']))(
   'pip installs the folder, its archive and a link, with no index (needs python3 and its venv)',
-  { tags: 'slow' },
+  { tags: 'extended' },
   async () => {
     const home = await mkdtemp(join(tmpdir(), 'holdfast-venv-'))
     onTestFinished(() => rm(home, { recursive: true }))

@@ -54,7 +54,7 @@ describe('the C sources', () => {
   })
 })
 
-describe.skipIf(!canBuild)('the libraries (needs cc and libdlm-dev)', { tags: 'slow' }, () => {
+describe.skipIf(!canBuild)('the libraries (needs cc and libdlm-dev)', { tags: 'extended' }, () => {
   let built: string
   let stage: Stage
   let agent: SocketAgent
@@ -126,7 +126,7 @@ describe.skipIf(!canBuild)('the libraries (needs cc and libdlm-dev)', { tags: 's
     expect(await program.ended).toEqual({ how: 0, stderr: '' })
   }
 
-  test.for(BUILDS)('pass each case ($library, $sanitizer)', async (build) => {
+  test.for(BUILDS)('pass each case ($library, $sanitizer)', { tags: 'slow' }, async (build) => {
     const [program = '', ...words] = commandOf(build)
     const output = await run(program, words, { ...agent.env, ...OPTIONS })
     expect(output.split('\n').length).toBeGreaterThan(25)
@@ -356,10 +356,8 @@ describe.skipIf(!canBuild)('the libraries (needs cc and libdlm-dev)', { tags: 's
   })
 
   test('pass the trials of certify', async () => {
-    const some = ['--only', 'late-pong,shorter-pong,recall,unknown,pieces']
-    const trials = process.env['MODE'] === 'on-demand' ? [] : some
     const puppet = ['setarch', machine(), '-R', join(built, 'address', 'puppet')]
-    const output = await run(stage.holdfast, ['certify', ...trials, ...puppet], stage.env)
+    const output = await run(stage.holdfast, ['certify', ...puppet], stage.env)
     expect(output).toMatch(/^\d+ passed/m)
   })
 })

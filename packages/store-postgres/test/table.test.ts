@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { execFileSync } from 'node:child_process'
 import {
   hasPostgres,
@@ -49,7 +49,9 @@ describe.skipIf(!hasPostgres)('the timeline (skipped where PostgreSQL is not ins
     expect(await insert(store, 'shop', before)).toBe(false)
   })
 
-  test('is absent on a standby, and new at once after its promotion', async () => {
+  test('is absent on a standby, and new at once after its promotion', {
+    tags: 'slow',
+  }, async () => {
     const options = { connectionString: server.urlOf('app') }
     const store = await checked({ options })
     const before = await idOf(store)

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { afterAll, expect, test } from 'vitest'
 import { holdfast } from '../support/in-process.ts'
 import { startPlayCluster } from '../support/play-cluster.ts'
@@ -36,7 +36,9 @@ async function rows(...args: readonly string[]): Promise<readonly string[]> {
   )
 }
 
-test('locks finds those of a name, also one below others, and tells who blocks whom', async () => {
+test('locks finds those of a name, also one below others, and tells who blocks whom', {
+  tags: 'slow',
+}, async () => {
   const [mine, theirs] = [one, other].map((each) => each.node)
   expect(await rows('--resource', 'orders', '42')).toEqual([
     expect.stringMatching(

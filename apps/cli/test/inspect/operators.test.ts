@@ -53,9 +53,7 @@ async function program(
 }
 
 describe('a lock', () => {
-  test('is traced to the program that has it, and to the one at the end of the chain', {
-    tags: 'slow',
-  }, async () => {
+  test('is traced to the program that has it, and to the one at the end of the chain', async () => {
     const [first = ''] = cluster.addresses
     const { pid, ended } = await program('payroll', '--json', '-v', '--address', first)
     const ledger = await other.lockspace('default').acquire('ledger')
@@ -248,9 +246,7 @@ test('a node is not called drained by a node that has lost its majority meanwhil
   })
 })
 
-test('end-session tells the program, frees its locks, and asks before', {
-  tags: 'slow',
-}, async () => {
+test('end-session tells the program, frees its locks, and asks before', async () => {
   const { ended } = await program('hangs')
   const [{ node, session }] = JSON.parse((await holdfast('show', 'hangs', '--json')).stdout).locks
   const asked = await holdfast('end-session', `${node}/${session}`)

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** What programs call themselves and their locks cannot write a line, or steer the terminal. */
 import { beforeAll, expect, test, vi } from 'vitest'
 import { safeOutput } from '../../src/io/terminal.ts'
@@ -45,7 +45,7 @@ const COMMANDS = [
   ['status', '--token-file', odd('file')],
 ].flatMap((words) => [words, words.toSpliced(1, 0, '--json')])
 
-test.for(COMMANDS)('holdfast %s (%#) shows such text as text', async (words) => {
+test.for(COMMANDS)('holdfast %s (%#) shows such text as text', { tags: 'slow' }, async (words) => {
   const { stdout, stderr } = await holdfast(...words)
   const lines = `${stdout}${stderr}`.split('\n')
   expect(lines.length).toBeGreaterThan(1)

@@ -24,4 +24,4 @@ test('they survive the death of their replica, and the crash and the stop of all
   expect([await fourth.ask('try b c'), await fourth.ask('purge all')]).toEqual(['false false', '2'])
   await fourth.stop('SIGKILL')
   expect(await (await start()).ask('try b c')).toBe('true true')
-}, 180_000)
+})

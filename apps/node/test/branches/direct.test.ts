@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A busy program sends its calls straight to the masters, and nobody notices anything but the speed. */
 import { once } from 'node:events'
 import { connect as connectTcp, createServer } from 'node:net'
@@ -46,7 +46,9 @@ async function rowsFor(cluster: Cluster, names: readonly string[], options = {})
   return more
 }
 
-test('a pair causes no message between nodes: on new names, known ones, and those that others used', async () => {
+test('a pair causes no message between nodes: on new names, known ones, and those that others used', {
+  tags: 'slow',
+}, async () => {
   const cluster = await warm()
   const known = namesOf('known')
   const first = watchMessages()
@@ -195,7 +197,7 @@ test('locks of an owner, persistent ones and those of an open lockspace stay on 
   expect(earlier.filter(({ held }) => held)).toEqual([])
 })
 
-test('calls on one name keep their order over the connections', async () => {
+test('calls on one name keep their order over the connections', { tags: 'slow' }, async () => {
   const space = (await warm()).lockspace('s')
   for (const name of namesOf('order')) {
     const relayed = space.enqueue({ name, mode: 'EX', alone: true })
@@ -241,7 +243,9 @@ test.each(['its id', 'its first connection', 'a branch'])(
   },
 )
 
-test('a node joins and another is drained: the locks stay, and the program follows', async () => {
+test('a node joins and another is drained: the locks stay, and the program follows', {
+  tags: 'slow',
+}, async () => {
   const cluster = await warm()
   const locks = await holdAll(cluster, namesOf('kept'))
   const round = () => pairs(cluster, namesOf(`new-${nextRound()}`))

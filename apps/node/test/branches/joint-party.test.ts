@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** The locks of a busy program are one party, on whichever connection they are. */
 import type { Cluster } from '@holdfast/client'
 import { expect, test, vi } from 'vitest'
@@ -24,6 +24,7 @@ test.each([
   ['n2', 'n3'],
 ])(
   'the deadlock search takes the locks of programs on %s and %s as one task each',
+  { tags: 'slow' },
   async (a, b) => {
     const programs = await Promise.all([0, 1].map(warm))
     const [one, two] = await Promise.all(programs.map(rootsOf))

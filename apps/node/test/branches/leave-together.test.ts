@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A busy program leaves a lockspace on all its connections, or on none. */
 import { LockLostError } from '@holdfast/client'
 import { expect, test, vi } from 'vitest'
@@ -14,7 +14,7 @@ import {
 
 useNodes()
 
-test('a refused leave keeps the NL locks on all connections', async () => {
+test('a refused leave keeps the NL locks on all connections', { tags: 'slow' }, async () => {
   const cluster = await warm()
   const locks = await holdAll(cluster, namesOf('idle'))
   const used = locks.find((lock) => nodeOf(lock) === 'n1')

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -35,7 +35,9 @@ function site() {
 
 const sizeOf = async (node) => (await node.status()).members.length
 
-test('a session keeps its order on a path that loses, repeats and reorders', async () => {
+test('a session keeps its order on a path that loses, repeats and reorders', {
+  tags: 'slow',
+}, async () => {
   const { network, start, open } = site()
   const node = await start({ name: 'n1' })
   network.setRule(faultyRule(createRandom('lossy'), { loss: 15, repeat: 10, delayTurnsMax: 5 }))
@@ -53,7 +55,7 @@ test('a session keeps its order on a path that loses, repeats and reorders', asy
   await local.lockspace('s').acquire(names[0], { timeoutMs: 2_000 })
 })
 
-test('tokens and rights count', async () => {
+test('tokens and rights count', { tags: 'slow' }, async () => {
   const { start, open } = site()
   const accessFile = join(folder, 'access.json')
   const users = [{ name: 'ann', tokens: ['the-token-of-ann-only'], lock: ['hers'] }]

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** What the answer of the option `fence` does to the locks of a node that is cut off. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { TIMING_FAST } from '@holdfast/membership'
@@ -51,9 +51,9 @@ async function storyOf(
   return story
 }
 
-test.concurrent("after the answer 'node' the cluster still waits until the holder has lost its lock", async ({
-  expect,
-}) => {
+test.concurrent("after the answer 'node' the cluster still waits until the holder has lost its lock", {
+  tags: 'slow',
+}, async ({ expect }) => {
   const story = await storyOf(2_000, () => Promise.resolve('node'))
   expect(story.slice(-2)).toEqual(['fenced', 'granted after the holder'])
 })

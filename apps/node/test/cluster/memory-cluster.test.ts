@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** Three whole nodes in this process, of which one leaves, dies or is cut off. */
 import { type ExpectStatic, test } from 'vitest'
 import type { Node, NodeEvent, NodeOptions } from '../../src/index.ts'
@@ -39,9 +39,9 @@ test.concurrent('a node that leaves hands over what it masters: no lock is lost,
   expect([theirs.held, theirs.value?.valid, theirs.value?.bytes[0]]).toEqual([true, true, 7])
 })
 
-test.concurrent('a node that is cut off loses its locks, is evicted, and comes back by itself as a new start', async ({
-  expect,
-}) => {
+test.concurrent('a node that is cut off loses its locks, is evicted, and comes back by itself as a new start', {
+  tags: 'slow',
+}, async ({ expect }) => {
   await using nodes = new MemoryNodes()
   const { n1, n2, kinds } = await startWatched(nodes)
   await using cut = await n1.connect()

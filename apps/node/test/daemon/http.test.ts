@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
@@ -27,7 +27,7 @@ async function ask(node: Node, path: string) {
   return { status: response.status, text: await response.text() }
 }
 
-test('a node that serves is alive and ready, and tells its metrics', async () => {
+test('a node that serves is alive and ready, and tells its metrics', { tags: 'slow' }, async () => {
   await using node = await start({})
   await using cluster = await node.connect()
   await expect.poll(async () => (await ask(node, '/readyz')).status).toBe(200)

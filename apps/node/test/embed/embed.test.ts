@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
 import { TIMING_DEFAULT } from '@holdfast/membership'
@@ -46,7 +46,9 @@ test('a grace period is refused in favour of the session timeout', async () => {
   await expect(start(await newStore(), { timing })).rejects.toThrow('use the session timeout')
 })
 
-test('closing frees the locks and leaves the cluster in order, once', async () => {
+test('closing frees the locks and leaves the cluster in order, once', {
+  tags: 'slow',
+}, async () => {
   const store = await newStore()
   const [one, other] = await Promise.all([start(store, { leaveMs: Infinity }), start(store)])
   await one.lockspace('shop').acquire('order')
@@ -137,7 +139,9 @@ test('a lock that is lost through the store names the store', async () => {
   }
 })
 
-test('a node in a thread has the members and the errors of any node', async () => {
+test('a node in a thread has the members and the errors of any node', {
+  tags: 'slow',
+}, async () => {
   const events = []
   const { embedded } = await start(await newStore(), {
     name: 'one',

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { join } from 'node:path'
 import { sqlite } from '@holdfast/store-sqlite'
 import { expect, test, vi } from 'vitest'
@@ -18,6 +18,7 @@ test('an unused cluster creates no store, not even when it closes', async () => 
 
 test.each([true, false])(
   'the first calls start one node, after a failure too (thread: %s)',
+  { tags: 'slow' },
   async (thread) => {
     const file = join(await folderOfTest(), 'holdfast.db')
     const store = vi.fn(() => sqlite(file)).mockImplementationOnce(() => sqlite(':memory:'))

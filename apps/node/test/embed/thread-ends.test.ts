@@ -7,7 +7,6 @@ import { createNode } from '../../src/index.ts'
 import { folderOfTest } from '../support/folder.ts'
 
 const NODE = { quickStart: true, listen: { port: 0 }, clientToken: 'a-token-of-this-test' }
-const PATIENT = { timeout: 90_000 }
 const THREAD = { token: NODE.clientToken, mayBlockMs: 1_000 }
 
 interface Case {
@@ -38,7 +37,7 @@ test.for<[string, Case]>([
     'the connection thread ends under outliveMs 0',
     { end: 'is terminated', connects: { ...THREAD, outliveMs: 0 }, onVoters: true },
   ],
-])('the lock ends before a rival gets it when %s', PATIENT, async ([, given]) => {
+])('the lock ends before a rival gets it when %s', async ([, given]) => {
   const { embeds, connects, onVoters, ...how } = given
   const file = join(await folderOfTest(), 'holdfast.db')
   const node = await createNode({

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A program that blocks its event loop keeps its locks meanwhile. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -65,9 +65,9 @@ async function sessionOf(name: string): Promise<string> {
   throw new Error(`${name} has no session`)
 }
 
-test.concurrent('a program that blocks for longer than a promise lasts keeps its locks, and ends by itself', async ({
-  expect,
-}) => {
+test.concurrent('a program that blocks for longer than a promise lasts keeps its locks, and ends by itself', {
+  tags: 'slow',
+}, async ({ expect }) => {
   const blocked = await block({ name: 'long', blockMs: promiseMs + 2_000 })
   const { at, ...report } = await blocked.report()
   expect(report).toEqual({ held: true, heldLater: true })
@@ -86,7 +86,9 @@ test.concurrent.for<[string, number]>([
   expect(report.message).toMatch(/this program stalled, and sent no keepalive for \d+\.\d s/)
 })
 
-test.concurrent('a program that is stopped loses its locks, and reads why', async ({ expect }) => {
+test.concurrent('a program that is stopped loses its locks, and reads why', {
+  tags: 'slow',
+}, async ({ expect }) => {
   const blocked = await block({ name: 'stopped', blockMs: LONG_MS })
   blocked.program.kill('SIGSTOP')
   await blocked.handedOn

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A client whose connection is cut, or falls silent, goes on with its locks in another one. */
 
 import { createServer, type Server, type Socket, connect as tcpConnect } from 'node:net'
@@ -135,7 +135,9 @@ test.each([
   },
 )
 
-test('the node keeps the lock of a program without `reconnect` for as long as that one trusts it', async () => {
+test('the node keeps the lock of a program without `reconnect` for as long as that one trusts it', {
+  tags: 'slow',
+}, async () => {
   await using cluster = await connect(address, { token, reconnect: false })
   await using here = await connect(node.address ?? '', { token })
   const lock = await cluster.lockspace('cut').acquire('once')
@@ -192,7 +194,7 @@ test('under load, a connection that is cut again and again fails no call and los
   await Promise.all(held.map((lock) => lock.unlock()))
 })
 
-test('a waiting request keeps its place in the queue', async () => {
+test('a waiting request keeps its place in the queue', { tags: 'slow' }, async () => {
   await using cluster = await away()
   await using here = await connect(node.address ?? '', { token })
   const waiters = async (): Promise<readonly string[]> => {

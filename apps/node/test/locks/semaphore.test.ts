@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 import { setTimeout as delay } from 'node:timers/promises'
 import { semaphore } from '@holdfast/client/recipes'
 import { expect, test, vi } from 'vitest'
@@ -27,7 +27,7 @@ test('a job costs the nodes fewer messages than three contended locks', async ()
   }
 })
 
-test.each([1, 2])('permits and the order outlast node %i', async (leaver) => {
+test.each([1, 2])('permits and the order outlast node %i', { tags: 'slow' }, async (leaver) => {
   const cluster = await connectTo(leaver)
   const pool = semaphore(cluster.lockspace('s'), 'x', { slots: 4 })
   const held = await all(4, () => pool.acquire())

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** Deadlocks of nested calls, across nodes that are processes of their own. */
 import { tracingChannel } from 'node:diagnostics_channel'
 import { join } from 'node:path'
@@ -40,7 +40,9 @@ async function cross(programs: Cluster[], names = namesOf(`r${nextRound()}`, pro
 
 const ONE_VICTIM = [expect.any(LockDeadlockError)]
 
-test('a cycle over three nodes has one victim, also with a thread and with traces', async () => {
+test('a cycle over three nodes has one victim, also with a thread and with traces', {
+  tags: 'slow',
+}, async () => {
   const [channel, handlers] = [tracingChannel('holdfast:acquire'), { start: () => undefined }]
   channel.subscribe(handlers)
   onTestFinished(() => void channel.unsubscribe(handlers))

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** An operator changes both tokens, with the restarts that the page on operating names. */
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
@@ -11,7 +11,9 @@ const [oldPeer, newPeer] = ['the-old-token-of-nodes', 'the-new-token-of-nodes']
 const [oldClient, newClient] = ['the-old-token-of-clients', 'the-new-token-of-clients']
 const both = { clientToken: newClient, spareClientToken: oldClient }
 
-test.concurrent('a lock stays held while the tokens change, and the old token then opens nothing', async (context) => {
+test.concurrent('a lock stays held while the tokens change, and the old token then opens nothing', {
+  tags: 'slow',
+}, async (context) => {
   const root = await folderOfTest(context)
   const nodes = new Map<string, Node>()
   context.onTestFinished(async () => {

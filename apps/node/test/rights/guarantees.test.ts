@@ -17,9 +17,7 @@ const users = [
 async function start() {
   const three = await startThree(users, { timing: undefined, limits: {} })
   for (const { node } of three.all)
-    await expect
-      .poll(() => node.status(), { timeout: 30_000 })
-      .toMatchObject({ active: true, votes: { heard: 3 } })
+    await expect.poll(() => node.status()).toMatchObject({ active: true, votes: { heard: 3 } })
   return three
 }
 
@@ -36,7 +34,7 @@ test('the tickets and markers of each user survive their node', async () => {
   expect(warn).not.toHaveBeenCalled()
   await all[2].node.close()
   await expect
-    .poll(() => all[0].node.status(), { timeout: 30_000 })
+    .poll(() => all[0].node.status())
     .toMatchObject({ active: true, members: { length: 2 } })
   for (const [name, ticket] of tickets) {
     const space = (await as(name, {}, all.slice(0, 2))).lockspace('billing')
@@ -54,7 +52,7 @@ test('a busy program of a limited user gets branches', async () => {
       await space.request(`n${at}`, ({ handle }) => sessions.add(handle.session))
     return sessions.size
   }
-  await expect.poll(burst, { timeout: 30_000 }).toBe(3)
+  await expect.poll(burst).toBe(3)
 })
 
 test('a field without a rule, as from a newer node, stays hidden at any depth', () => {

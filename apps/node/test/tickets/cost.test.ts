@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** What calls cost a store or a disk. */
 import { randomUUID } from 'node:crypto'
 import { readdirSync, statSync } from 'node:fs'
@@ -71,7 +71,7 @@ async function expectOnlyKeepalives(store, work) {
   )
 }
 
-test('plain locks neither call the store nor wait for it', async () => {
+test('plain locks neither call the store nor wait for it', { tags: 'slow' }, async () => {
   const store = watchedStore()
   const { space } = await start({ store })
   await expectOnlyKeepalives(store, () => usePlainLocks(space))
@@ -79,7 +79,7 @@ test('plain locks neither call the store nor wait for it', async () => {
   await usePlainLocks(space)
 })
 
-test('plain locks change no file of a node', async () => {
+test('plain locks change no file of a node', { tags: 'slow' }, async () => {
   const dataDir = await folderOfTest()
   const { space } = await start({ name: 'n1', dataDir })
   const files = () =>

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** A lock goes from one program to another by a ticket. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -49,7 +49,9 @@ function atCall(isIt, action) {
 describe('in a cluster', () => {
   useNodes()
 
-  test('only the ticket gets the lock, once, with a higher token, before all who wait', async () => {
+  test('only the ticket gets the lock, once, with a higher token, before all who wait', {
+    tags: 'slow',
+  }, async () => {
     const [web, worker, rival] = [await connectTo(0), await spaceAt(1), await spaceAt(2)]
     for (const name of namesOf('größe', 6)) {
       const lock = await web.lockspace('s').acquire(name)
@@ -67,7 +69,9 @@ describe('in a cluster', () => {
     }
   })
 
-  test('it outlasts its program, and keeps mode, range and value; each ticket has its own lock', async () => {
+  test('it outlasts its program, and keeps mode, range and value; each ticket has its own lock', {
+    tags: 'slow',
+  }, async () => {
     const [web, worker] = [await connectTo(0, { mayBlockMs: 5_000 }), await spaceAt(1)]
     const [low, high] = [0n, 10n].map((start) => ({ start, end: start + 9n }))
     const tickets = []
@@ -205,7 +209,9 @@ describe('with a lease that a test can wait out', () => {
   })
 })
 
-test('tickets and their times survive the restart of a node that is alone', async () => {
+test('tickets and their times survive the restart of a node that is alone', {
+  tags: 'slow',
+}, async () => {
   const dataDir = await mkdtemp(join(tmpdir(), 'hand-over-'))
   onTestFinished(() => rm(dataDir, { recursive: true }))
   const options = { name: 'n1', dataDir, listen: { port: 0 } }

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** The backlog of a job queue: on a small store, on voters, and on a single node. */
 import { randomUUID } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -92,7 +92,9 @@ function storeWithoutRows() {
   }
 }
 
-test('a full store refuses a ticket, the giver keeps its lock, and no other ticket is lost', async () => {
+test('a full store refuses a ticket, the giver keeps its lock, and no other ticket is lost', {
+  tags: 'slow',
+}, async () => {
   const store = storeWithoutRows()
   const all = [await start({ store }), await start({ store })]
   const cluster = await all[1].connect()

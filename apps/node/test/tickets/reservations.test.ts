@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** Tickets and markers in a custom store that has only the required members, and one record for all names. */
 import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -45,7 +45,7 @@ async function start(store) {
   return { cluster, space, stop }
 }
 
-test('ordinary locks cause no write, and tickets outlast a restart', async () => {
+test('ordinary locks cause no write, and tickets outlast a restart', { tags: 'slow' }, async () => {
   const store = plainStore()
   const before = await start(store)
   const { writes } = store
@@ -86,7 +86,9 @@ test('a stall between an answer of the store and its handling shortens no stored
   expect(at + items[1].forMs - since).toBeGreaterThanOrEqual(LONG.withinMs)
 })
 
-test('no job starts before the store has its marker, and a call that gives up leaves none', async () => {
+test('no job starts before the store has its marker, and a call that gives up leaves none', {
+  tags: 'slow',
+}, async () => {
   const store = plainStore()
   const { space } = await start(store)
   const { promise, resolve } = Promise.withResolvers()

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** The table of tickets and markers, in custom stores with and without rows. */
 import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -63,7 +63,9 @@ async function stoppedWith(length, hasRows) {
 }
 
 describe.each([true, false])('with rows: %s', (hasRows) => {
-  test('the tickets of 0.3.0 move out of the record, and outlast a restart', async () => {
+  test('the tickets of 0.3.0 move out of the record, and outlast a restart', {
+    tags: 'slow',
+  }, async () => {
     const file = new URL('attachment-format-1.json', import.meta.url)
     const { record, stamp, ticket } = JSON.parse(readFileSync(file, 'utf8'))
     record.attachment.at = Date.now()
@@ -90,7 +92,7 @@ describe.each([true, false])('with rows: %s', (hasRows) => {
     const ticket = await give('a')
     data.records.tickets = undefined
     data.texts = []
-    await expect.poll(() => data.records.tickets, { timeout: 30_000 }).toBeDefined()
+    await expect.poll(() => data.records.tickets).toBeDefined()
     await stop()
     expect((await redeem((await start(data, hasRows)).space, ticket)).held).toBe(true)
   })

@@ -315,10 +315,16 @@ test.concurrent.each([
 test('nested waiters of a hot lock do not hide a cycle', async () => {
   await using one = await testCluster(ON)
   const { handle } = await s(one).acquire('hot')
-  const listing = vi.spyOn(handle.home.machine.ledger.calls, 'each')
-  const wait = (at: number) => plain(one, `own${at}`, () => plain(one, 'hot', nothing))
+  let nested = 0
+  const wait = (at: number) =>
+    plain(one, `own${at}`, () => {
+      nested += 1
+      return plain(one, 'hot', nothing)
+    })
   void failuresOf(Array.from({ length: 5_000 }, (_, at) => wait(at)))
-  // The client looks at them in turn.
+  await expect.poll(() => nested).toBe(5_000)
+  // The client looks at them in turn. A busy machine only makes it look less often.
+  const listing = vi.spyOn(handle.home.machine.ledger.calls, 'each')
   await delay(7_000)
   expect(listing.mock.calls.length).toBeLessThan(8)
   expect(await failuresOf(cross([one, one], plain))).toEqual([expect.any(LockDeadlockError)])

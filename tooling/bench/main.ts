@@ -4,40 +4,56 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { type Change, compareCheckouts, hasTarget, lineOfChange } from './compare-checkouts.ts'
 import { interfaceTable, measureInterfaces } from './interfaces.ts'
 import { measureNames, nameTable } from './measure/names.ts'
 import { measureRanges, rangeTable } from './measure/ranges.ts'
 import type { Row } from './measure/row.ts'
 import { groups, rows } from './rows/index.ts'
+import {
+  type Comparison,
+  checkOutLastRelease,
+  compareCheckouts,
+  repeatRow,
+  reportOfComparison,
+} from './runs.ts'
+import { build } from './sides/daemons.ts'
 import { machineTable, measureMachine, measureStages, stageTable } from './stages.ts'
 import { measureTools, toolTable } from './tools.ts'
 import { updatePages } from './update-pages.ts'
 import { lineOf, measureRow, type Verdict, verdictMarkdown } from './verdict.ts'
 
+// `parseArgs` knows no optional values, and the folder of `--beside` is one.
+const args = process.argv
+  .slice(2)
+  .map((arg, at, all) =>
+    arg === '--beside' && /^-|^$/.test(all[at + 1] ?? '') ? '--beside=' : arg,
+  )
 const { values, positionals } = parseArgs({
+  args,
   allowPositionals: true,
   options: {
     json: { type: 'boolean', default: false },
     markdown: { type: 'boolean', default: false },
     update: { type: 'boolean', default: false },
-    seconds: { type: 'string', default: '4' },
+    seconds: { type: 'string', default: '5' },
     transport: { type: 'string', default: 'tcp' },
     scale: { type: 'string', default: '1' },
     beside: { type: 'string' },
-    turns: { type: 'string', default: '3' },
+    runs: { type: 'string' },
   },
 })
 const forMs = Number(values.seconds) * 1_000
 if (!(forMs > 0)) stop(`--seconds ${values.seconds} must be a number above 0`)
 const scale = Number(values.scale)
 if (!(scale > 0)) stop(`--scale ${values.scale} must be a number above 0`)
-const turns = Number(values.turns)
-if (!Number.isInteger(turns) || turns < 1) stop(`--turns ${values.turns} must be 1, 2, 3 or more`)
+const runs = Number(values.runs ?? (values.beside === undefined ? 1 : 3))
+if (!Number.isInteger(runs) || runs < 1) stop(`--runs ${values.runs} must be 1, 2, 3 or more`)
 const transport =
   (['tcp', 'unix', 'ws'] as const).find((name) => name === values.transport) ??
   stop(`--transport ${values.transport} must be tcp, unix or ws`)
 const [what] = positionals
+const flags = (['seconds', 'transport', 'scale'] as const).map((one) => `--${one}=${values[one]}`)
+const out = values.json || values.markdown ? process.stderr : process.stdout
 
 if (what === 'ranges') print(measureRanges(forMs), rangeTable)
 else if (what === 'names') print(measureNames(forMs), nameTable)
@@ -51,7 +67,7 @@ else if (what === 'features') {
 else if (what === 'stages') print(await measureStages(forMs), stageTable)
 else if (what === 'machine') print(await measureMachine(forMs), machineTable)
 else if (values.beside === undefined) await measureTable(chosenRows())
-else compareWith(resolve(values.beside), chosenRows().filter(hasTarget))
+else compareWith(chosenRows(), values.beside === '' ? lastRelease() : resolve(values.beside))
 process.exit()
 
 function chosenRows(): readonly Row[] {
@@ -65,19 +81,28 @@ function chosenRows(): readonly Row[] {
   return rows.filter(({ name }) => what === undefined || asked.includes(name))
 }
 
-function compareWith(checkout: string, chosen: readonly Row[]): void {
+function lastRelease(): string {
+  try {
+    return checkOutLastRelease()
+  } catch (error) {
+    const reason = (error as Error).message.trim()
+    return stop(`${reason}\nFetch the whole git history, or give --beside an installed checkout.`)
+  }
+}
+
+function compareWith(chosen: readonly Row[], checkout: string): void {
   if (!existsSync(join(checkout, 'tooling/bench/node_modules')))
     stop(`${checkout} is no checkout of Holdfast, or lacks \`pnpm install\``)
-  const flags = (['seconds', 'transport', 'scale'] as const).map((one) => `--${one}=${values[one]}`)
-  const changes: Change[] = []
+  const comparisons: Comparison[] = []
   for (const row of chosen) {
-    const change = compareCheckouts(row, { checkout, turns, flags })
-    changes.push(change)
-    const out = values.json ? process.stderr : process.stdout
-    out.write(lineOfChange(change))
+    if (what === undefined && (row.atLeast ?? row.atMost) === undefined) continue
+    const comparison = compareCheckouts(row, checkout, { runs, flags })
+    comparisons.push(comparison)
+    out.write(reportOfComparison(comparison))
+    update(comparison.here)
   }
-  const worse = changes.filter(({ isWorse }) => isWorse).map(({ name }) => name)
-  print(changes, () => `worse by a tenth or more: ${worse.join(', ') || 'no row'}\n`)
+  const worse = comparisons.filter(({ isWorse }) => isWorse).map(({ here }) => here.name)
+  print(comparisons, () => `worse by a tenth or more: ${worse.join(', ') || 'no row'}\n`)
   if (worse.length > 0) process.exitCode = 1
 }
 
@@ -85,14 +110,19 @@ async function measureTable(chosen: readonly Row[]): Promise<void> {
   // One second is enough for a quick look, but not for a million locks.
   const options = { forMs, transport, scale, many: forMs < 2_000 ? 100_000 : 1_000_000 }
   const verdicts: Verdict[] = []
+  // Not later, when a baseline is waiting for the second half of its round.
+  build()
   for (const row of chosen) {
-    const verdict = await measureRow(row, options)
+    const verdict = runs > 1 ? repeatRow(row, { runs, flags }) : await measureRow(row, options)
     verdicts.push(verdict)
-    const out = values.json || values.markdown ? process.stderr : process.stdout
     out.write(lineOf(verdict))
-    if (values.update && !updatePages(verdict)) out.write('    not written to the manual\n')
+    update(verdict)
   }
   if (values.json || values.markdown) print(verdicts, verdictMarkdown)
+}
+
+function update(verdict: Verdict): void {
+  if (values.update && !updatePages(verdict)) out.write('    not written to the manual\n')
 }
 
 function print<Found>(found: readonly Found[], table: (all: readonly Found[]) => string): void {

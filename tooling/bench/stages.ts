@@ -5,8 +5,8 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { runLanes } from './measure/lanes.ts'
 import { type Stages, startProfile } from './measure/profile.ts'
 import { tableOf } from './measure/table.ts'
-import { connectTo, unlocking } from './rows/client.ts'
-import { openEcho } from './rows/echo.ts'
+import { openEcho } from './sides/echo-client.ts'
+import { connectTo, unlocking } from './sides/holdfast.ts'
 import { startChild } from './sides/start-child.ts'
 
 const IN_FLIGHT = [1, 128]
@@ -60,11 +60,12 @@ export interface MachineRow {
 
 /** Costs that no program on this machine can avoid. */
 export async function measureMachine(forMs: number): Promise<readonly MachineRow[]> {
-  await using echo = await openEcho()
+  await using echo = startChild('echo')
+  const pair = await openEcho(await echo.receive())
   const rows: MachineRow[] = []
   for (const inFlight of IN_FLIGHT) {
-    await runLanes(echo.pair, inFlight, forMs / 4)
-    const { pairsPerSecond } = await runLanes(echo.pair, inFlight, forMs / 4)
+    await runLanes(pair, inFlight, forMs / 4)
+    const { pairsPerSecond } = await runLanes(pair, inFlight, forMs / 4)
     const what = `two messages there and back over ws, ${inFlight} in flight`
     rows.push({ what, microseconds: 1e6 / pairsPerSecond })
   }

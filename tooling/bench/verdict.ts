@@ -8,6 +8,8 @@ export interface Verdict {
   readonly against: string
   readonly target: string
   readonly ratio?: number
+  /** The lowest and the highest ratio of several runs. */
+  readonly range?: string
   /** `undefined`: the row has no target, or was not measured. */
   readonly reached?: boolean
   readonly detail: string
@@ -50,18 +52,28 @@ function targetOf({ atLeast, atMost }: Row): string {
   return atMost === undefined ? '' : `at most ${atMost}`
 }
 
-/** Two lines for people. */
 export function lineOf(verdict: Verdict): string {
-  const { name, what, against, detail } = verdict
-  return `${markOf(verdict)} ${name}: ${what}\n    ${summaryOf(verdict)}against ${against} (${detail}); ${busyOf(verdict)} busy\n`
+  return wrapped(`${markOf(verdict)} ${verdict.name}: ${verdict.what}`) + reportOf(verdict)
+}
+
+export function reportOf(verdict: Verdict, label = ''): string {
+  const summary = wrapped(`  ${label}${summaryOf(verdict)}against ${verdict.against}`)
+  return summary + wrapped(`    ${verdict.detail}; other work ${busyOf(verdict)}`)
+}
+
+/** Breaks a line to fit 80 columns, after a semicolon if it can. */
+function wrapped(line: string): string {
+  const parts = line.match(/.{1,76}$|.{1,75};(?= )|.{1,76}(?= )|.+/g) ?? []
+  return `${parts.map((part, at) => (at === 0 ? part : part.trimStart())).join('\n    ')}\n`
 }
 
 function busyOf(verdict: Verdict): string {
   return `${Math.round(100 * verdict.busy)} %`
 }
 
-function summaryOf({ ratio, target }: Verdict): string {
-  const figure = ratio === undefined ? 'not measured ' : `${ratio.toFixed(2)} times `
+function summaryOf({ ratio, range, target }: Verdict): string {
+  const spread = range === undefined ? '' : `(${range}) `
+  const figure = ratio === undefined ? 'not measured ' : `${ratio.toFixed(2)} times ${spread}`
   return target === '' ? figure : `${figure}[${target}] `
 }
 
@@ -75,7 +87,7 @@ export function verdictMarkdown(verdicts: readonly Verdict[]): string {
   return `${head}| --- | --- | --- | ---: | --- | --- | ---: |\n${lines.join('')}`
 }
 
-function markOf({ reached, ratio }: Verdict): string {
+export function markOf({ reached, ratio }: Verdict): string {
   if (reached === undefined) return ratio === undefined ? '–' : '·'
   return reached ? '✓' : '✗'
 }

@@ -10,32 +10,6 @@ export interface Compared {
   readonly ratio: number
 }
 
-const ROUNDS = 7
-/** The warm-up of rows that run in one process, or compare Holdfast with itself. Others use `warm-up.ts`. */
-export const WARM_UP_MS = 3_000
-
-/** Warms both sides up alike, and then interleaves them. */
-export async function compare(
-  ours: Round,
-  theirs: Round,
-  forMs: number,
-  warmUp: (side: Round) => Promise<unknown> = (side) => side(WARM_UP_MS),
-): Promise<Compared> {
-  await warmUp(ours)
-  await warmUp(theirs)
-  return await interleave(ours, theirs, forMs)
-}
-
-/** Alternates the two sides, so that noise on the host affects both. Each figure is the median over the rounds. */
-export async function interleave(ours: Round, theirs: Round, forMs: number): Promise<Compared> {
-  const roundMs = forMs / ROUNDS / 2
-  const rounds: Compared[] = []
-  for (let round = 0; round < ROUNDS; round += 1) {
-    rounds.push(compared(await ours(roundMs), await theirs(roundMs)))
-  }
-  return medians(rounds)
-}
-
 export function compared(ours: number, theirs: number): Compared {
   return { ours, theirs, ratio: ours / theirs }
 }
@@ -48,14 +22,6 @@ export function inMs({ ours, theirs, ratio }: Compared, digits = 3): Finding {
 /** Formats two rates. */
 export function perSecond({ ours, theirs, ratio }: Compared): Finding {
   return sideBySide(ratio, `${thousands(ours)}/s`, `${thousands(theirs)}/s`)
-}
-
-/** Formats the warm rates, with those of the first `firstMs` beside them. */
-export function warmAndFirst(warm: Compared, first: Compared, firstMs: number): Finding {
-  const { ratio, detail, cells } = perSecond(warm)
-  const heading = `first ${firstMs / 1_000} s`
-  const cold = `${thousands(first.ours)}/s, ratio ${first.ratio.toFixed(2)}`
-  return { ratio, detail: `${detail}; ${heading}: ${cold}`, cells: { ...cells, [heading]: cold } }
 }
 
 export function sideBySide(ratio: number, ours: string, theirs: string): Finding {

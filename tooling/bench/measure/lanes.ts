@@ -1,6 +1,15 @@
 /** One lock and its unlock, or the baseline's equivalent. */
 export type Pair = (lane: number) => Promise<void>
 
+/** Locks the name with this number, awaits the job if there is one, and unlocks. */
+export type Use = (key: number, job?: () => unknown) => Promise<void>
+
+/** The size of each system's semaphore. */
+export const SLOTS = 100
+
+/** Pairs without I/O run in batches, because one more promise for each would show. */
+export const PAIRS_AT_ONCE = 1_000
+
 /** Gives each pair a fresh name. */
 export function onNewNames(pair: Pair, from = 0): Pair {
   let number = from

@@ -11,7 +11,7 @@ export interface Row {
 }
 
 export interface MeasureOptions {
-  /** The combined run time of both sides, excluding setup, in ms. */
+  /** How long each side is timed, in ms. */
   readonly forMs: number
   /** How many locks a row holds when their number matters: a million, or fewer in a quick run. */
   readonly many: number
@@ -24,7 +24,7 @@ export interface MeasureOptions {
 export type TransportName = 'tcp' | 'unix' | 'ws'
 
 export interface Finding {
-  /** Holdfast's figure as a multiple of the other one: the median over the rounds. */
+  /** Holdfast's figure as a multiple of the other one. */
   readonly ratio: number
   /** Both figures with their units, and what else a reader should know. */
   readonly detail: string

@@ -1,5 +1,5 @@
 /** Process and host statistics from Linux's `/proc`. */
-import { readdirSync, readFileSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 
 /** The memory of the processes in bytes: their proportional set size (PSS), or another field of `smaps_rollup`. */
 export function memoryOf(pids: readonly number[], field = 'Pss'): number {
@@ -7,18 +7,29 @@ export function memoryOf(pids: readonly number[], field = 'Pss'): number {
   return sum(pids.map((pid) => 1_024 * Number(pattern.exec(read(pid, 'smaps_rollup'))?.[1])))
 }
 
-/** The CPU time used by the processes' live threads, in µs. */
-export function cpuTimeOf(pids: readonly number[]): number {
+/** The bytes that just-in-time compilers have written: resident, executable, and from no file. */
+export function machineCodeOf(pids: readonly number[]): number {
+  const mappings = pids.flatMap((pid) => [
+    ...readIfAlive(`/proc/${pid}/smaps`).matchAll(/^\S+ r.xp 0+ 00:00 0 .*?^Rss: +(\d+)/gms),
+  ])
+  return 1_024 * sum(mappings.map(([, kib]) => Number(kib)))
+}
+
+/** The threads on which V8 compiles, and helps to collect garbage. */
+export const V8_THREADS = 'V8Worker'
+
+/** The CPU time used by the processes' live threads, or by those with `name` in theirs, in µs. */
+export function cpuTimeOf(pids: readonly number[], name?: string): number {
   const ofThreads = (pid: number): number[] =>
-    readdirSync(`/proc/${pid}/task`).map((task) =>
-      Number.parseInt(read(pid, `task/${task}/schedstat`), 10),
-    )
+    globSync(`/proc/${pid}/task/*`)
+      .filter((task) => name === undefined || readIfAlive(`${task}/comm`).includes(name))
+      .map((task) => Number(readIfAlive(`${task}/schedstat`).split(' ')[0]))
   return sum(pids.flatMap(ofThreads)) / 1_000
 }
 
-/** A process and those that it has started. */
-export function withChildren(pid: number): readonly number[] {
-  return [pid, ...read(pid, `task/${pid}/children`).split(' ').filter(Boolean).map(Number)]
+export function descendantsOf(pid: number): readonly number[] {
+  const children = readIfAlive(`/proc/${pid}/task/${pid}/children`).split(' ').filter(Boolean)
+  return children.map(Number).flatMap((child) => [child, ...descendantsOf(child)])
 }
 
 /**
@@ -45,6 +56,15 @@ export function watchOtherWork(): () => number {
 
 function read(pid: number, file: string): string {
   return readFileSync(`/proc/${pid}/${file}`, 'latin1')
+}
+
+/** Servers start and end helper processes of their own. */
+function readIfAlive(path: string): string {
+  try {
+    return readFileSync(path, 'latin1')
+  } catch {
+    return ''
+  }
 }
 
 function sum(numbers: readonly number[]): number {

@@ -1,30 +1,25 @@
 /**
- * Warms a side up by count. V8 optimizes a function after a number of calls, so after a fixed time a slow
- * machine would measure the compiler.
+ * Warms processes up until V8 has settled: they gain hardly any machine code. After a fixed time, a slow
+ * machine would measure the compiler. The CPU time of V8's threads cannot tell, as they also collect garbage.
  */
-import type { Round } from './compare.ts'
+import { cpuTimeOf, machineCodeOf } from './system.ts'
 
-const STEP_MS = 500
-export const FIRST_MS = 10_000
+/** New machine code per second of CPU time. Cold code gains ten to thirty times as much. */
+const SETTLED_BYTES = 24 * 1_024
+/** Each takes half a round. */
+const STEPS_MAX = 12
 
-/** With many calls in flight they share turns and frames, whose code therefore needs more pairs. */
-export function warmUpPairs(inFlight: number): number {
-  return inFlight < 100 ? 40_000 : 200_000
-}
-
-/** For a round that returns pairs per second. */
-export async function warmRate(rate: Round, pairs: number): Promise<void> {
-  for (let done = 0; done < pairs;) done += ((await rate(STEP_MS)) * STEP_MS) / 1_000
-}
-
-/** For a round that returns the latency of a pair, in ms. */
-export function warmLatency(latency: Round): Promise<void> {
-  return warmRate(async (forMs) => 1_000 / (await latency(forMs)), warmUpPairs(1))
-}
-
-/** Like `warmRate`, and returns the pairs per second of the first ten seconds. */
-export async function warmFromCold(rate: Round, pairs: number): Promise<number> {
-  const first = await rate(FIRST_MS)
-  await warmRate(rate, pairs - (first * FIRST_MS) / 1_000)
-  return first
+/** Returns false if V8 has not settled in the last step. */
+export async function warmUp(
+  work: (forMs: number) => Promise<unknown>,
+  pids: readonly number[],
+  roundMs: number,
+): Promise<boolean> {
+  for (let step = 0; step < STEPS_MAX; step += 1) {
+    const [bytes, cpuUs] = [machineCodeOf(pids), cpuTimeOf(pids)]
+    await work(roundMs / 2)
+    const cpuSeconds = (cpuTimeOf(pids) - cpuUs) / 1e6
+    if (Math.abs(machineCodeOf(pids) - bytes) < SETTLED_BYTES * cpuSeconds) return true
+  }
+  return false
 }

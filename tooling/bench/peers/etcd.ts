@@ -1,7 +1,8 @@
 import { hasEtcd, startEtcd as startMember } from '@holdfast/servers'
 import { Etcd3 } from 'etcd3'
+import type { Use } from '../measure/lanes.ts'
 import { NotMeasured } from '../measure/row.ts'
-import { type BaselineLocks, endingBy, type Server, serve } from './server.ts'
+import { endingBy, type Server, serve } from './server.ts'
 
 const LEASE_SECONDS = 30
 
@@ -12,17 +13,14 @@ export function startEtcd(): Promise<Server> {
 }
 
 /** Puts a key that does not exist yet, under the lease of the client, and then deletes it. */
-export async function openEtcdLocks(port: number): Promise<BaselineLocks> {
+export async function openLocks(port: string): Promise<Use> {
   const client = new Etcd3({ hosts: `http://127.0.0.1:${port}` })
   const lease = await client.lease(LEASE_SECONDS).grant()
-  return {
-    async pair(lane) {
-      const key = `lane/${lane}`
-      const put = client.put(key).value('mine').lease(lease)
-      const { succeeded } = await client.if(key, 'Create', '==', 0).then(put).commit()
-      if (!succeeded) throw new Error('not free')
-      await client.delete().key(key).exec()
-    },
-    [Symbol.dispose]: () => client.close(),
+  return async (lane) => {
+    const key = `lane/${lane}`
+    const put = client.put(key).value('mine').lease(lease)
+    const { succeeded } = await client.if(key, 'Create', '==', 0).then(put).commit()
+    if (!succeeded) throw new Error('not free')
+    await client.delete().key(key).exec()
   }
 }

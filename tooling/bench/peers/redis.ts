@@ -1,6 +1,7 @@
 import { Redis } from 'ioredis'
-import type { Pair } from '../measure/lanes.ts'
-import { type BaselineLocks, findProgram, type Server, startServer } from './server.ts'
+import { Semaphore } from 'redis-semaphore'
+import { SLOTS, type Use } from '../measure/lanes.ts'
+import { findProgram, type Server, startServer } from './server.ts'
 
 /** Deletes the key only when it still has the token that its owner set. */
 const UNLOCK =
@@ -33,51 +34,48 @@ export async function setKeys(client: Redis, many: number): Promise<void> {
   }
 }
 
-export interface RedisLocks extends BaselineLocks {
-  /** Does not wait for the answer to the unlock. */
-  readonly pairWithoutWait: Pair
-  /** Like `pair`, over a connection without pipelining. */
-  readonly pairAlone: Pair
-  readonly client: Redis
-  /** Resolves with the function that unlocks. */
-  acquire(key: string): Promise<() => Promise<unknown>>
+interface Concurrency {
+  readonly inFlight?: number
+  readonly connections?: number
+}
+
+/** Where calls share a connection, it pipelines the commands of one event loop turn. */
+export function connectToRedis(
+  port: number | string,
+  { inFlight = 1, connections = 1 }: Concurrency = {},
+): Redis {
+  const enableAutoPipelining = inFlight > connections
+  return new Redis({ host: '127.0.0.1', port: Number(port), enableAutoPipelining })
 }
 
 /** The lock that the documentation of Redis recommends: `SET NX PX` with a token, and a script. */
-export async function openRedisLocks(port: number, inFlight: number): Promise<RedisLocks> {
-  // `ioredis` is well maintained, and the fastest such client. Here it pipelines the commands of one event
-  // loop turn.
-  const client = new Redis({ host: '127.0.0.1', port, enableAutoPipelining: inFlight > 1 })
-  const plain = inFlight > 1 ? new Redis({ host: '127.0.0.1', port }) : client
+export async function openLocks(port: string, spec: Concurrency, waits = true): Promise<Use> {
+  const client = connectToRedis(port, spec)
   const script = String(await client.script('LOAD', UNLOCK))
   let number = 0
-  const lock = async (from: Redis, key: string): Promise<string> => {
+  return async (lane, job) => {
     number += 1
-    const token = redisToken(number)
-    if ((await from.set(key, token, 'PX', TTL_MS, 'NX')) !== 'OK') throw new Error('not free')
-    return token
+    const [key, token] = [`lane/${lane}`, redisToken(number)]
+    if ((await client.set(key, token, 'PX', TTL_MS, 'NX')) !== 'OK') throw new Error('not free')
+    if (job !== undefined) await job()
+    const unlocked = client.evalsha(script, 1, key, token)
+    if (waits) await unlocked
   }
-  const pairOf =
-    (from: Redis): Pair =>
-    async (lane) => {
-      const key = `lane/${lane}`
-      await from.evalsha(script, 1, key, await lock(from, key))
-    }
-  return {
-    client,
-    async acquire(key) {
-      const token = await lock(client, key)
-      return () => client.evalsha(script, 1, key, token)
-    },
-    pair: pairOf(client),
-    pairAlone: pairOf(plain),
-    async pairWithoutWait(lane) {
-      const key = `lane/${lane}`
-      void client.evalsha(script, 1, key, await lock(client, key))
-    },
-    [Symbol.dispose]() {
-      client.disconnect()
-      plain.disconnect()
-    },
+}
+
+/** Does not wait for the answer to the unlock. */
+export function openReleasing(port: string, spec: Concurrency): Promise<Use> {
+  return openLocks(port, spec, false)
+}
+
+/** It polls at its default interval of 10 ms. */
+export async function openSemaphore(port: string, spec: Concurrency): Promise<Use> {
+  const client = connectToRedis(port, spec)
+  await client.ping()
+  return async (_, job) => {
+    const slot = new Semaphore(client, 'jobs', SLOTS, { acquireTimeout: Infinity })
+    await slot.acquire()
+    await job?.()
+    await slot.release()
   }
 }

@@ -4,17 +4,12 @@ import { connect } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { ServerProcess } from '@holdfast/servers'
 import getPort from 'get-port'
-import type { Pair } from '../measure/lanes.ts'
 import { NotMeasured } from '../measure/row.ts'
 import { makeTempDir, removeTempDir } from './temp-dir.ts'
 
 export interface Server extends AsyncDisposable {
   readonly port: number
   readonly pid: number
-}
-
-export interface BaselineLocks extends Disposable {
-  readonly pair: Pair
 }
 
 export interface ServerOptions {

@@ -3,7 +3,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import zookeeper from 'node-zookeeper-client'
-import { type BaselineLocks, findProgram, type Server, startServer } from './server.ts'
+import type { Use } from '../measure/lanes.ts'
+import { findProgram, type Server, startServer } from './server.ts'
 
 export function startZooKeeper(): Promise<Server> {
   const jar = findProgram('zookeeper', '/usr/share/java/zookeeper.jar')
@@ -19,7 +20,7 @@ export function startZooKeeper(): Promise<Server> {
 }
 
 /** Creates an ephemeral node, and then deletes it. The usual lock recipe needs one call more. */
-export async function openZooKeeperLocks(port: number): Promise<BaselineLocks> {
+export async function openLocks(port: string): Promise<Use> {
   const client = zookeeper.createClient(`127.0.0.1:${port}`)
   client.connect()
   await once(client, 'connected')
@@ -27,11 +28,8 @@ export async function openZooKeeperLocks(port: number): Promise<BaselineLocks> {
     client.create(path, zookeeper.CreateMode.EPHEMERAL, done),
   )
   const remove = promisify(client.remove.bind(client))
-  return {
-    async pair(lane) {
-      await create(`/lane-${lane}`)
-      await remove(`/lane-${lane}`)
-    },
-    [Symbol.dispose]: () => client.close(),
+  return async (lane) => {
+    await create(`/lane-${lane}`)
+    await remove(`/lane-${lane}`)
   }
 }

@@ -2,15 +2,16 @@
 import { connect } from 'node:net'
 import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
-import { compare, inMs, median, type Round } from '../measure/compare.ts'
-import { latencies } from '../measure/lanes.ts'
+import { type Client, type Side, timeSides } from '../measure/baselines.ts'
+import { inMs } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { memoryOf } from '../measure/system.ts'
-import { warmLatency } from '../measure/warm-up.ts'
+import { compareVariants, latencyOf } from '../measure/variants.ts'
 import { startRedis } from '../peers/redis.ts'
-import { goPairs, pythonPairs, startAgent, startPairs } from '../sides/agent.ts'
+import { goPairs, type PairsProgram, pythonPairs, startAgent, startPairs } from '../sides/agent.ts'
 import { startDaemons } from '../sides/daemons.ts'
-import { unlocking } from './client.ts'
+import { unlocking } from '../sides/holdfast.ts'
+import { medianTimes } from './sides.ts'
 
 const PROGRAMS = 100
 const GROWTH_MIB = 15
@@ -56,18 +57,31 @@ async function compareWithNode(
   await using agent = await startAgent(daemons.addresses[0] ?? '')
   await using program = startPairs(command, agent)
   const pair = unlocking((await daemons.connect(0)).lockspace('default'), { timeoutMs: 5_000 })
-  const fromNode: Round = async (roundMs) => median(await latencies(pair, roundMs))
-  return inMs(await compare(program.latency, fromNode, forMs, warmLatency))
+  return inMs(await compareVariants(program.latency, latencyOf(pair), forMs))
 }
 
 async function compareWithRedis({ transport, forMs }: MeasureOptions): Promise<Finding> {
   const command = pythonPairs({ withRedis: true })
-  await using redis = await startRedis()
-  await using daemons = await startDaemons({ transport })
-  await using agent = await startAgent(daemons.addresses[0] ?? '')
-  await using ours = startPairs(command, agent)
-  await using theirs = startPairs([...command, String(redis.port)], agent)
-  return inMs(await compare(ours.latency, theirs.latency, forMs, warmLatency))
+  const holdfast: Side = async (parts) => {
+    const { addresses } = parts.use(await startDaemons({ transport }))
+    const agent = parts.use(await startAgent(addresses[0] ?? ''))
+    return [clientOf(parts.use(startPairs(command, agent)))]
+  }
+  const redis: Side = async (parts) => {
+    const { port } = parts.use(await startRedis())
+    return [clientOf(parts.use(startPairs([...command, String(port)])))]
+  }
+  return medianTimes(...(await timeSides([holdfast, redis], { load: 'latency', forMs })))
+}
+
+/** Such a program reports only its median, and rests between samples. */
+function clientOf({ latency }: PairsProgram): Client {
+  return {
+    async sample(_, ms) {
+      const pairMs = await latency(ms)
+      return { count: ms / pairMs, ms, times: [pairMs], lost: 0 }
+    },
+  }
 }
 
 async function measureMemory({ transport, forMs }: MeasureOptions): Promise<Finding> {

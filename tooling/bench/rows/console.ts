@@ -4,18 +4,19 @@
  * sides, so its CPU share is reported too.
  */
 import { connect } from '@holdfast/client'
-import { compared, inMs, WARM_UP_MS } from '../measure/compare.ts'
+import { compared, inMs } from '../measure/compare.ts'
 import { type Pair, runLanes } from '../measure/lanes.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { holdMany, openSessions } from '../sides/hold-many.ts'
+import { unlocking } from '../sides/holdfast.ts'
 import { startChild } from '../sides/start-child.ts'
 import { CLIENT_TOKEN } from '../sides/tokens.ts'
-import { unlocking } from './client.ts'
 
 const LOCKS = 100_000
 const WAITS = 100
 /** Only one lock has this in its name, so each search reads all names. */
 const SEARCH = `order/${LOCKS - 1}`
+const WARM_UP_MS = 6_000
 const TURN_MS = 10
 /** The page repeats a search only every few seconds, so this row runs longer than others by this factor. */
 const LONGER = 8
@@ -35,7 +36,7 @@ async function measure({ forMs }: MeasureOptions): Promise<Finding> {
   const [watched, plain] = [await startLoaded(stack), await startLoaded(stack)]
   const page = stack.use(startChild('console', watched.address, SEARCH))
   await page.receive()
-  await interleaved([watched.pair, plain.pair], 2 * WARM_UP_MS)
+  await interleaved([watched.pair, plain.pair], WARM_UP_MS)
   const cpuBefore = await page.cpuMs()
   const [ours = 0, theirs = 0] = await interleaved([watched.pair, plain.pair], LONGER * forMs)
   const share = (100 * ((await page.cpuMs()) - cpuBefore)) / (LONGER * forMs)

@@ -1,12 +1,9 @@
 /** Locks that need no other process: this node masters them, or the program has kept them. */
-import { setImmediate as turn } from 'node:timers/promises'
-import type { Cluster } from '@holdfast/client'
-import { createNode } from '@holdfast/node'
-import { Mutex } from 'async-mutex'
-import { compare, sideBySide } from '../measure/compare.ts'
+import { timeSides } from '../measure/baselines.ts'
+import { sideBySide } from '../measure/compare.ts'
+import { PAIRS_AT_ONCE } from '../measure/lanes.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-
-const NAME = 'order/42'
+import { type Clients, startClients, withWarmUp } from './sides.ts'
 
 export const embeddedRows: readonly Row[] = [
   {
@@ -14,76 +11,27 @@ export const embeddedRows: readonly Row[] = [
     what: 'embedded node, master local, uncontended lock and unlock',
     against: 'async-mutex',
     atLeast: 1,
-    measure: (options) => againstMutex(options, openPlain),
+    measure: (options) => againstMutex({ system: 'own-node' }, options),
   },
   {
     name: 'kept',
     what: 'kept lock used again',
     against: 'async-mutex',
     atLeast: 5,
-    measure: (options) => againstMutex(options, openKept),
+    measure: (options) => againstMutex({ system: 'own-node', options: { keep: true } }, options),
   },
 ]
 
-/** Runs pairs one after the other, with nothing else in the loop: one more promise would show. */
-type Loop = (pairs: number) => Promise<void>
-
-const PAIRS_AT_ONCE = 1_000
-
-async function againstMutex(
-  { forMs }: MeasureOptions,
-  open: (cluster: Cluster) => Loop,
-): Promise<Finding> {
-  await using node = await createNode({ name: 'near', listen: { port: 0 } })
-  await using cluster = await node.connect()
-  const ours = open(cluster)
-  const compared = await compare(speed(ours), speed(lockMutex), forMs)
-  const [holdfast, mutex] = [1 / compared.ours, 1 / compared.theirs]
-  return sideBySide(compared.ratio, `${holdfast.toFixed(2)} µs`, `${mutex.toFixed(2)} µs`)
-}
-
-/** Pairs per microsecond of CPU time. No other process is involved, so load on the host does not matter. */
-function speed(loop: Loop): (forMs: number) => Promise<number> {
-  return async (forMs) => {
-    const before = process.cpuUsage()
-    let pairs = 0
-    let microseconds = 0
-    while (microseconds < forMs * 1_000) {
-      await loop(PAIRS_AT_ONCE)
-      // Yield: a node whose event loop is blocked for seconds loses its lease.
-      await turn()
-      pairs += PAIRS_AT_ONCE
-      const { user, system } = process.cpuUsage(before)
-      microseconds = user + system
-    }
-    return pairs / microseconds
-  }
-}
-
-async function lockMutex(pairs: number): Promise<void> {
-  const mutex = new Mutex()
-  for (let pair = 0; pair < pairs; pair += 1) {
-    const release = await mutex.acquire()
-    release()
-  }
-}
-
-function openPlain(cluster: Cluster): Loop {
-  const space = cluster.lockspace('bench')
-  return async (pairs) => {
-    for (let pair = 0; pair < pairs; pair += 1) {
-      const lock = await space.acquire(NAME)
-      await lock.unlock()
-    }
-  }
-}
-
-function openKept(cluster: Cluster): Loop {
-  const space = cluster.lockspace('bench')
-  return async (pairs) => {
-    for (let pair = 0; pair < pairs; pair += 1) {
-      const lock = await space.acquire(NAME, { keep: true })
-      await lock.unlock()
-    }
-  }
+/** Compares CPU time. The ratio is that of the rates. */
+async function againstMutex(clients: Clients, { forMs }: MeasureOptions): Promise<Finding> {
+  const timings = await timeSides(
+    [
+      (parts) => startClients(parts, clients, []),
+      (parts) => startClients(parts, { system: 'mutex' }, []),
+    ],
+    { load: 'pairs', forMs },
+  )
+  const [ours = 0, theirs = 0] = timings.map(({ cpuUs, count }) => cpuUs / count / PAIRS_AT_ONCE)
+  const finding = sideBySide(theirs / ours, `${ours.toFixed(2)} µs`, `${theirs.toFixed(2)} µs`)
+  return withWarmUp(finding, ...timings)
 }

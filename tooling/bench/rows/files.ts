@@ -1,10 +1,11 @@
 /** File locks between a client and a daemon, one call after the other. Holdfast is measured against itself. */
 import { fileLocks, type OpenFile } from '@holdfast/client/files'
-import { type Compared, compare, inMs, median } from '../measure/compare.ts'
-import { latencies, type Pair } from '../measure/lanes.ts'
+import { type Compared, inMs } from '../measure/compare.ts'
+import type { Pair } from '../measure/lanes.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
+import { compareVariants, latencyOf } from '../measure/variants.ts'
+import { connectTo, unlocking } from '../sides/holdfast.ts'
 import { startChild } from '../sides/start-child.ts'
-import { connectTo, unlocking } from './client.ts'
 
 export const fileRows: readonly Row[] = [
   {
@@ -75,6 +76,5 @@ async function testFrom(_: OpenFile, start: number, other: OpenFile): Promise<vo
 }
 
 function compareLatency(ours: Pair, theirs: Pair, forMs: number): Promise<Compared> {
-  const latency = (pair: Pair) => async (roundMs: number) => median(await latencies(pair, roundMs))
-  return compare(latency(ours), latency(theirs), forMs)
+  return compareVariants(latencyOf(ours), latencyOf(theirs), forMs)
 }

@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { ofCells, sideBySide, thousands, withNote } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { memoryOf } from '../measure/system.ts'
-import { openRedisLocks, setKeys, startRedis } from '../peers/redis.ts'
+import { connectToRedis, setKeys, startRedis } from '../peers/redis.ts'
 import { startDaemons } from '../sides/daemons.ts'
 import { holdMany, openSessions } from '../sides/hold-many.ts'
 
@@ -111,9 +111,11 @@ async function untilBack(pids: readonly number[], idle: readonly number[]): Prom
 
 async function keyBytes(count: number): Promise<number> {
   await using server = await startRedis()
-  using redis = await openRedisLocks(server.port, 1)
+  using parts = new DisposableStack()
+  const redis = parts.adopt(connectToRedis(server.port), (one) => one.disconnect())
+  await redis.ping()
   const before = memoryOf([server.pid])
-  await setKeys(redis.client, count)
+  await setKeys(redis, count)
   return (memoryOf([server.pid]) - before) / count
 }
 

@@ -2,24 +2,13 @@
  * Lock/unlock pairs through three daemons, compared with Redis. The master's location determines the number
  * of hops.
  */
-import type { Lockspace } from '@holdfast/client'
-import {
-  compared,
-  interleave,
-  median,
-  type Round,
-  warmAndFirst,
-  withNote,
-} from '../measure/compare.ts'
-import { onNewNames, type Pair, runLanes } from '../measure/lanes.ts'
+import type { Side } from '../measure/baselines.ts'
+import { withNote } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { cpuTimeOf } from '../measure/system.ts'
-import { FIRST_MS, warmFromCold, warmUpPairs } from '../measure/warm-up.ts'
-import { openRedisLocks, startRedis } from '../peers/redis.ts'
-import { callerAt } from '../sides/bare-socket.ts'
 import { type Daemons, startDaemons } from '../sides/daemons.ts'
+import { unlocking } from '../sides/holdfast.ts'
 import { startChild } from '../sides/start-child.ts'
-import { rate, unlocking } from './client.ts'
+import { compareRates, onDaemons, onRedis, startClients } from './sides.ts'
 
 const MANY = 128
 const PAIRS_TO_MOVE_MAX = 1_000
@@ -29,14 +18,14 @@ export const hopRows: readonly Row[] = [
     name: 'new-128',
     what: 'new names with timeoutMs, 128 in flight, pairs per second',
     against: 'Redis with pipelining',
-    atLeast: 1.2,
+    atLeast: 2,
     measure: (options) => measureNew(options, MANY),
   },
   {
     name: 'new-1',
     what: 'the same, 1 in flight',
     against: 'Redis',
-    atLeast: 0.5,
+    atLeast: 0.6,
     measure: (options) => measureNew(options, 1),
   },
   {
@@ -82,116 +71,59 @@ export const hopRows: readonly Row[] = [
   },
 ]
 
-interface Contender {
-  readonly pair: Pair
-  /** True when no name is used twice. */
-  readonly isNew?: true
-  /** The servers. */
-  readonly pids: readonly number[]
+function measureNew(options: MeasureOptions, inFlight: number): Promise<Finding> {
+  const workload = { names: 'new', inFlight: Math.ceil(inFlight * options.scale) } as const
+  const ours = onDaemons(options, { ...workload, options: { timeoutMs: 5_000 } })
+  return compareRates(ours, onRedis(workload), options)
 }
 
-async function measureNew(options: MeasureOptions, inFlight: number): Promise<Finding> {
-  await using daemons = await startDaemons(options)
-  const pair = onNewNames(unlocking(await spaceAt(daemons, 0), { timeoutMs: 5_000 }))
-  const contender = { pair, pids: daemons.pids, isNew: true } as const
-  return await againstRedis(contender, Math.ceil(inFlight * options.scale), options)
+function measureSpread(options: MeasureOptions): Promise<Finding> {
+  const inFlight = Math.ceil(MANY * options.scale)
+  const ours = onDaemons(options, { system: 'holdfast-spread', inFlight })
+  return compareRates(ours, onRedis({ inFlight }), options)
 }
 
-/** Three programs use each name alike, and each began at another node. */
-async function measureSpread(options: MeasureOptions): Promise<Finding> {
-  await using daemons = await startDaemons(options)
-  const pairs = (await Promise.all([0, 1, 2].map((index) => spaceAt(daemons, index)))).map(
-    (space) => unlocking(space),
-  )
-  const turns = Array.from({ length: Math.ceil(MANY * options.scale) }, (_, lane) => lane)
-  const pair: Pair = (lane) => {
-    turns[lane] = ((turns[lane] ?? 0) + 1) % pairs.length
-    return (pairs[turns[lane]] as Pair)(lane)
-  }
-  return await againstRedis({ pair, pids: daemons.pids }, turns.length, options)
-}
-
-async function measureOne(options: MeasureOptions, weights: readonly number[]): Promise<Finding> {
-  await using daemons = await startDaemons({ ...options, weights })
-  const pair = unlocking((await daemons.connectOnly(0)).lockspace('bench'))
-  return await againstRedis({ pair, pids: daemons.pids }, 1, options)
+function measureOne(options: MeasureOptions, weights: readonly number[]): Promise<Finding> {
+  return compareRates(onDaemons({ ...options, weights }, { follow: false }), onRedis({}), options)
 }
 
 async function measureMoved(options: MeasureOptions): Promise<Finding> {
-  await using daemons = await startDaemons(options)
-  const cluster = await daemons.connectOnly(0)
-  const pair = unlocking(cluster.lockspace('bench'))
-  await unlocking(await spaceAt(daemons, 1))(0)
   let pairs = 0
-  for (let isHere = false; !isHere; pairs += 1) {
-    if (pairs > PAIRS_TO_MOVE_MAX) throw new Error('the master has not moved')
-    await using _ = await cluster.lockspace('bench').acquire('lane/0')
+  const ours: Side = async (parts) => {
+    const daemons = parts.use(await startDaemons(options))
+    const clients = await startClients(
+      parts,
+      { system: 'holdfast', follow: false },
+      daemons.addresses,
+    )
+    pairs = await moveMaster(daemons)
+    return clients
+  }
+  const finding = await compareRates(ours, onRedis({}), options)
+  return withNote(finding, `moved after ${pairs} pairs`)
+}
+
+/** Uses a name at the second node, and then at the first until it is mastered there. Counts the pairs. */
+async function moveMaster(daemons: Daemons): Promise<number> {
+  await using first = await daemons.connectOnly(0)
+  await using second = await daemons.connect(1)
+  await unlocking(second.lockspace('bench'))(0)
+  for (let pairs = 1; pairs <= PAIRS_TO_MOVE_MAX; pairs += 1) {
+    await using _ = await first.lockspace('bench').acquire('lane/0')
     // Without a filter, a node lists the locks that it masters.
-    isHere = (await cluster.locks()).length > 0
+    if ((await first.locks()).length > 0) return pairs
   }
-  const { ratio, detail } = await againstRedis({ pair, pids: daemons.pids }, 1, options)
-  return { ratio, detail: `${detail}; moved after ${pairs} pairs` }
+  throw new Error('the master has not moved')
 }
 
-async function measureBare(options: MeasureOptions, hasRelay: boolean): Promise<Finding> {
+function measureBare(options: MeasureOptions, hasRelay: boolean): Promise<Finding> {
   const { transport } = options
-  await using echo = startChild(
-    'bare',
-    hasRelay && transport === 'unix' ? 'tcp' : transport,
-    'echo',
-  )
-  await using relay = hasRelay
-    ? startChild('bare', transport, 'relay', await echo.receive())
-    : undefined
-  const call = await callerAt(await (relay ?? echo).receive())
-  const pids = [echo, relay].flatMap((side) => side?.pid ?? [])
-  return await againstRedis({ pair: () => call().then(call), pids }, 1, options)
-}
-
-async function spaceAt(daemons: Daemons, index: number): Promise<Lockspace> {
-  return (await daemons.connect(index)).lockspace('bench')
-}
-
-async function againstRedis(
-  ours: Contender,
-  inFlight: number,
-  { forMs, transport }: MeasureOptions,
-): Promise<Finding> {
-  await using server = await startRedis()
-  using redis = await openRedisLocks(server.port, inFlight)
-  const pair = ours.isNew ? onNewNames(redis.pair) : redis.pair
-  const [own, other] = [ours, { pair, pids: [server.pid] }].map((contender) =>
-    rateOf(contender, inFlight),
-  ) as [Rate, Rate]
-
-  const pairs = warmUpPairs(inFlight)
-  const first = compared(await warmFromCold(own.rate, pairs), await warmFromCold(other.rate, pairs))
-  const warm = await interleave(own.round, other.round, forMs)
-  const note = `processor time ${own.cost()}, ${other.cost()}; ${inFlight} in flight over ${transport}`
-  return withNote(warmAndFirst(warm, first, FIRST_MS), note)
-}
-
-interface Rate {
-  /** A round that does not count towards `cost`. */
-  readonly rate: Round
-  round(forMs: number): Promise<number>
-  /**
-   * The median CPU time per pair of client and servers. Far less sensitive to host load than the throughput.
-   */
-  cost(): string
-}
-
-function rateOf({ pair, pids }: Contender, inFlight: number): Rate {
-  const all = [process.pid, ...pids]
-  const costs: number[] = []
-  return {
-    rate: rate(pair, inFlight),
-    async round(forMs) {
-      const before = cpuTimeOf(all)
-      const { pairs, pairsPerSecond } = await runLanes(pair, inFlight, forMs)
-      costs.push((cpuTimeOf(all) - before) / pairs)
-      return pairsPerSecond
-    },
-    cost: () => `${median(costs).toFixed(0)} µs`,
+  const ours: Side = async (parts) => {
+    const start = (...args: string[]): Promise<string> =>
+      parts.use(startChild('bare', ...args)).receive()
+    const echo = await start(hasRelay && transport === 'unix' ? 'tcp' : transport, 'echo')
+    const address = hasRelay ? await start(transport, 'relay', echo) : echo
+    return startClients(parts, { system: 'bare' }, [address])
   }
+  return compareRates(ours, onRedis({}), options)
 }

@@ -4,7 +4,7 @@ import { sideBySide, thousands, withNote } from '../measure/compare.ts'
 import { heapBytes } from '../measure/heap-bytes.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { SingleNodeEngine } from '../measure/single-node-engine.ts'
-import { openRedisLocks, setKeys, startRedis } from '../peers/redis.ts'
+import { connectToRedis, setKeys, startRedis } from '../peers/redis.ts'
 import { startChild } from '../sides/start-child.ts'
 
 export const memoryRows: readonly Row[] = [
@@ -47,8 +47,8 @@ async function keyBytes(many: number): Promise<number> {
   const known = keysMeasured.get(many)
   if (known !== undefined) return known
   await using server = await startRedis()
-  using redis = await openRedisLocks(server.port, 1)
-  const { client } = redis
+  using parts = new DisposableStack()
+  const client = parts.adopt(connectToRedis(server.port), (one) => one.disconnect())
   const used = async (): Promise<number> =>
     Number(/used_memory:(\d+)/.exec(await client.info('memory'))?.[1])
   const before = await used()

@@ -1,12 +1,11 @@
 /** What a usual option adds to the cost of a lock. Each row gives the worst option, and lists them all. */
 
-import { interleave, median } from '../measure/compare.ts'
+import { median } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
-import { cpuTimeOf } from '../measure/system.ts'
-import { warmRate, warmUpPairs } from '../measure/warm-up.ts'
+import { compareVariants, costOf } from '../measure/variants.ts'
 import { startDaemons } from '../sides/daemons.ts'
+import { unlocking } from '../sides/holdfast.ts'
 import { USUAL } from '../sides/usual-options.ts'
-import { costOf, rate, unlocking } from './client.ts'
 import { holdLocks } from './memory.ts'
 
 const HELD = 100_000
@@ -31,18 +30,13 @@ export const optionRows: readonly Row[] = [
 async function measureTime(options: MeasureOptions): Promise<Finding> {
   await using daemons = await startDaemons(options)
   const space = (await daemons.connect(0)).lockspace('bench')
-  const nodes = { cpuMs: async (): Promise<number> => cpuTimeOf(daemons.pids) / 1_000 }
   const lanes = Math.ceil(128 * options.scale)
-  const plain = costOf(unlocking(space), nodes, lanes)
-  const sides = Object.entries(USUAL).map(
-    ([name, given]) => [name, costOf(unlocking(space, given), nodes, lanes)] as const,
-  )
-  for (const given of [undefined, ...Object.values(USUAL)])
-    await warmRate(rate(unlocking(space, given), lanes), warmUpPairs(lanes) / sides.length)
+  const plain = costOf(unlocking(space), lanes, daemons.pids)
   const ratios = new Map<string, number>()
   const costs: number[] = []
-  for (const [name, round] of sides) {
-    const { theirs, ratio } = await interleave(round, plain, options.forMs)
+  for (const [name, given] of Object.entries(USUAL)) {
+    const withOption = costOf(unlocking(space, given), lanes, daemons.pids)
+    const { theirs, ratio } = await compareVariants(withOption, plain, options.forMs)
     ratios.set(name, ratio)
     costs.push(theirs)
   }

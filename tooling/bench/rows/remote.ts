@@ -1,12 +1,11 @@
 /** Locks of a program with a node of its own, mastered by another node. */
-import { createNode } from '@holdfast/node'
 import getPort from 'get-port'
-import { compare, thousands } from '../measure/compare.ts'
+import { type Side, timeSides } from '../measure/baselines.ts'
+import { withNote } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
 import { startChild } from '../sides/start-child.ts'
-import { CLIENT_TOKEN, PEER_TOKEN } from '../sides/tokens.ts'
-import { rate, unlocking } from './client.ts'
-import { openEcho } from './echo.ts'
+import { onEcho } from './client.ts'
+import { rates, startClients } from './sides.ts'
 
 const MANY = 128
 
@@ -20,30 +19,18 @@ export const remoteRows: readonly Row[] = [
   },
 ]
 
+const nearAndFar: Side = async (parts) => {
+  const [far, port] = [parts.use(startChild('master', MANY)), await getPort()]
+  far.send(`ws://127.0.0.1:${port}`)
+  const addresses = [port, await far.receive()]
+  const clients = await startClients(parts, { system: 'near-node', inFlight: MANY }, addresses)
+  await far.receive()
+  return clients
+}
+
 async function measure({ forMs }: MeasureOptions): Promise<Finding> {
-  await using master = startChild('master', MANY)
-  const port = await getPort()
-  master.send(`ws://127.0.0.1:${port}`)
-  await using node = await createNode({
-    name: 'near',
-    // Otherwise this node would become the master of the names that it uses, after 8 s.
-    weight: 0,
-    listen: { port },
-    clientToken: CLIENT_TOKEN,
-    peerToken: PEER_TOKEN,
-    quickStart: true,
-    peers: [{ node: 'far', address: await master.receive() }],
-  })
-  await using cluster = await node.connect()
-  await using echo = await openEcho()
-  await using packed = await openEcho('packed')
-  if ((await master.receive()) !== 'mastered') throw new Error('the far node did not become master')
-  const pair = unlocking(cluster.lockspace('bench'))
-  const { ours, theirs, ratio } = await compare(rate(pair, MANY), rate(echo.pair, MANY), forMs)
-  const objects = await compare(rate(pair, MANY), rate(packed.pair, MANY), forMs / 2)
-  const held = await cluster.lockspace('bench').acquire('lane/0')
-  if ((await cluster.locks()).length > 0) throw new Error('the near node has become a master')
-  await held.unlock()
-  const detail = `${thousands(ours)}/s, ${thousands(theirs)}/s; ${objects.ratio.toFixed(2)} times an echo of MessagePack`
-  return { ratio, detail }
+  const sides = [nearAndFar, onEcho('echo'), onEcho('packed-echo')] as const
+  const [ours, raw, packed] = await timeSides(sides, { load: 'pairs', forMs })
+  const note = `${rates(ours, packed).ratio.toFixed(2)} times an echo of MessagePack`
+  return withNote(rates(ours, raw), note)
 }

@@ -2,11 +2,11 @@
 import { copyFileSync, existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { ServerProcess } from '@holdfast/servers'
 import pg from 'pg'
 import { ofCells } from '../measure/compare.ts'
-import { HERE } from '../measure/root.ts'
+import { HERE, ROOT } from '../measure/root.ts'
 import { type Finding, type MeasureOptions, NotMeasured, type Row } from '../measure/row.ts'
 import { memoryOf } from '../measure/system.ts'
 import { startPostgres } from '../peers/postgres.ts'
@@ -14,8 +14,8 @@ import { endingBy, serve } from '../peers/server.ts'
 import { startChild } from '../sides/start-child.ts'
 
 const THREAD_MIB = 30
-const BUILT = new URL('../../publish/dist/holdfast/', import.meta.url)
-const EXAMPLES = join(HERE, 'apps/docs/examples')
+const BUILT = pathToFileURL(join(ROOT, 'tooling/publish/dist/holdfast/'))
+const EXAMPLES = join(ROOT, 'apps/docs/examples')
 const ADVISORY_SERVICE = fileURLToPath(new URL('../sides/advisory-service.mjs', import.meta.url))
 const IDLE_MS = 2_000
 const REQUESTS = 3_000
@@ -68,7 +68,7 @@ async function memoryOfService(file: string): Promise<Record<'idle' | 'busy', Me
   await admin.end()
   await using service = await serve((cwd, port) => {
     mkdirSync(join(cwd, 'node_modules'))
-    symlinkSync(HERE, join(cwd, 'node_modules/holdfast'))
+    symlinkSync(ROOT, join(cwd, 'node_modules/holdfast'))
     symlinkSync(join(HERE, 'tooling/bench/node_modules/pg'), join(cwd, 'node_modules/pg'))
     copyFileSync(file, join(cwd, 'service.mjs'))
     const env = { DATABASE_URL: url, PORT: String(port) }

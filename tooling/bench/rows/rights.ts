@@ -2,14 +2,13 @@
 import { join } from 'node:path'
 import { connect } from '@holdfast/client'
 import { accessFileAt } from '@holdfast/node/internal/daemon'
-import { type Compared, compared, medians, WARM_UP_MS } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
+import { compareVariants, costOf } from '../measure/variants.ts'
 import { makeTempDir } from '../peers/temp-dir.ts'
+import { connectTo, unlocking } from '../sides/holdfast.ts'
 import { startChild } from '../sides/start-child.ts'
-import { connectTo, costOf, unlocking } from './client.ts'
 
-/** Host noise exceeds the target bound, so the sides alternate in many short rounds. */
-const ROUND_MS = 50
+const MANY = 128
 
 export const rightsRows: readonly Row[] = [
   {
@@ -31,14 +30,8 @@ async function measure({ forMs }: MeasureOptions): Promise<Finding> {
   await using plain = startChild('node')
   await using user = await connect(await guarded.receive(), { token })
   await using anybody = await connectTo(plain)
-  const withRights = costOf(unlocking(user.lockspace('bench')), guarded)
-  const without = costOf(unlocking(anybody.lockspace('bench')), plain)
-  await withRights(WARM_UP_MS)
-  await without(WARM_UP_MS)
-  const rounds: Compared[] = []
-  while (rounds.length < forMs / ROUND_MS) {
-    rounds.push(compared(await withRights(ROUND_MS), await without(ROUND_MS)))
-  }
-  const { ours, theirs, ratio } = medians(rounds)
+  const withRights = costOf(unlocking(user.lockspace('bench')), MANY, [guarded.pid])
+  const without = costOf(unlocking(anybody.lockspace('bench')), MANY, [plain.pid])
+  const { ours, theirs, ratio } = await compareVariants(withRights, without, forMs)
   return { ratio, detail: `${ours.toFixed(1)} µs, ${theirs.toFixed(1)} µs for a pair` }
 }

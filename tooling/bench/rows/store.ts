@@ -3,25 +3,16 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { createNode, type Node } from '@holdfast/node'
 import { postgres } from '@holdfast/store-postgres'
 import getPort from 'get-port'
-import {
-  type Compared,
-  compared,
-  inMs,
-  median,
-  medians,
-  thousands,
-  WARM_UP_MS,
-} from '../measure/compare.ts'
+import { compared, inMs, median, perSecond } from '../measure/compare.ts'
 import type { Finding, MeasureOptions, Row } from '../measure/row.ts'
+import { compareVariants, rateOf } from '../measure/variants.ts'
 import { startPostgres } from '../peers/postgres.ts'
+import { unlocking } from '../sides/holdfast.ts'
 import { startChild } from '../sides/start-child.ts'
 import { PEER_TOKEN } from '../sides/tokens.ts'
-import { rate, unlocking } from './client.ts'
 
 const MANY = 128
 const ROUNDS = 5
-/** The target is tight, so the sides alternate in many short rounds. Host noise then affects both. */
-const TURN_MS = 100
 const HEARTBEAT_MS = 500
 const QUICK = { listen: { port: 0 }, quickStart: true }
 
@@ -81,16 +72,9 @@ async function measureLocks(url: string, { forMs }: MeasureOptions): Promise<Fin
   await farVoter.receive()
   await using one = await onStore.connect()
   await using other = await voter.connect()
-  const withStore = rate(unlocking(one.lockspace('bench')), MANY)
-  const withVoters = rate(unlocking(other.lockspace('bench')), MANY)
-  await withStore(WARM_UP_MS)
-  await withVoters(WARM_UP_MS)
-  const turns: Compared[] = []
-  while (turns.length < forMs / TURN_MS) {
-    turns.push(compared(await withStore(TURN_MS), await withVoters(TURN_MS)))
-  }
-  const { ours, theirs, ratio } = medians(turns)
-  return { ratio, detail: `${thousands(ours)}/s, ${thousands(theirs)}/s` }
+  const withStore = rateOf(unlocking(one.lockspace('bench')), MANY)
+  const withVoters = rateOf(unlocking(other.lockspace('bench')), MANY)
+  return perSecond(await compareVariants(withStore, withVoters, forMs))
 }
 
 async function takeALock(node: Node): Promise<void> {
@@ -185,12 +169,12 @@ async function measureLoad(url: string): Promise<Finding> {
   })
   await using cluster = await node.connect()
   await takeALock(node)
-  const perSecond = async (work: (forMs: number) => Promise<unknown>): Promise<number> => {
+  const requestRate = async (work: (forMs: number) => Promise<unknown>): Promise<number> => {
     times = []
     await work(7_000)
     return (1_000 * (times.length - 1)) / (Math.max(...times) - Math.min(...times))
   }
-  const idle = await perSecond(delay)
-  const busy = await perSecond(rate(unlocking(cluster.lockspace('bench')), MANY))
+  const idle = await requestRate(delay)
+  const busy = await requestRate(rateOf(unlocking(cluster.lockspace('bench')), MANY))
   return { ratio: busy / idle, detail: `${busy.toFixed(2)}/s, ${idle.toFixed(2)}/s` }
 }

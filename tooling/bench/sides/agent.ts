@@ -55,9 +55,9 @@ export function pythonPairs({ withRedis = false, file = 'pairs.py' } = {}): read
   return [python, '-B', join(import.meta.dirname, file)]
 }
 
-export function startPairs(command: readonly string[], agent: Agent): PairsProgram {
+export function startPairs(command: readonly string[], agent?: Agent): PairsProgram {
   const PYTHONPATH = join(ROOT, 'packages/client-python/src')
-  const program = start(command, { HOLDFAST_AGENT: agent.socket, PYTHONPATH })
+  const program = start(command, { HOLDFAST_AGENT: agent?.socket, PYTHONPATH })
   return {
     async latency(forMs) {
       program.send(String(forMs))

@@ -4,6 +4,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { WebSocket, WebSocketServer } from 'ws'
+import type { Use } from '../measure/lanes.ts'
 
 export interface BareSocket {
   readonly send: () => void
@@ -81,14 +82,19 @@ export async function dialBare(address: string): Promise<BareSocket> {
   return bare
 }
 
-/** Returns a function that sends a byte, and resolves with the next byte of the other side. */
-export async function callerAt(address: string): Promise<() => Promise<void>> {
+/** A lock and an unlock are a byte each, and each waits for the next byte of the other side. */
+export async function openBare(address: string): Promise<Use> {
   const socket = await dialBare(address)
   let answered: (() => void) | undefined
   socket.onByte(() => answered?.())
-  return () =>
+  const call = (): Promise<void> =>
     new Promise((resolve) => {
       answered = resolve
       socket.send()
     })
+  return async (_, job) => {
+    await call()
+    if (job !== undefined) await job()
+    await call()
+  }
 }

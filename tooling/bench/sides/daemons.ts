@@ -102,7 +102,7 @@ async function freePorts(count: number): Promise<readonly number[]> {
 }
 
 /** From its sources a node would also load a compiler. */
-function build(): void {
+export function build(): void {
   const args = ['node_modules/typescript/bin/tsc', '-b', 'tooling/config']
   if (!isBuilt) execFileSync(process.execPath, args, { cwd: ROOT, stdio: ['ignore', 2, 2] })
   isBuilt = true

@@ -3,20 +3,17 @@ import { randomBytes } from 'node:crypto'
 import { createCallWriter, createEventWriter } from '@holdfast/session/wire'
 import { decode, encode } from '@msgpack/msgpack'
 import { WebSocket } from 'ws'
-import type { Pair } from '../measure/lanes.ts'
-import { MessageBatch, messagesOf } from '../sides/message-batch.ts'
-import { startChild } from '../sides/start-child.ts'
+import type { Use } from '../measure/lanes.ts'
+import { MessageBatch, messagesOf } from './message-batch.ts'
 
-export interface Echo extends AsyncDisposable {
-  /** Two sequential round trips. */
-  readonly pair: Pair
-  cpuMs(): Promise<number>
-}
+/** Two sequential round trips to `echo.ts`. */
+export const openEcho = (address: string): Promise<Use> => open(address, 'raw')
 
-/** `packed`: both sides encode and decode objects, as programs without a custom wire format do. */
-export async function openEcho(form: 'raw' | 'packed' = 'raw'): Promise<Echo> {
-  const side = startChild('echo', form)
-  const socket = new WebSocket(await side.receive(), { perMessageDeflate: false })
+/** Both sides encode and decode objects, as programs without a custom wire format do. */
+export const openPackedEcho = (address: string): Promise<Use> => open(address, 'packed')
+
+async function open(address: string, form: 'raw' | 'packed'): Promise<Use> {
+  const socket = new WebSocket(address, { perMessageDeflate: false })
   await new Promise((resolve) => socket.once('open', resolve))
   const batch = new MessageBatch((frame) => socket.send(frame))
   const waiting: (() => void)[] = []
@@ -34,20 +31,13 @@ export async function openEcho(form: 'raw' | 'packed' = 'raw'): Promise<Echo> {
   const raw = messageLengths().map((length) => randomBytes(length))
   const make =
     form === 'raw' ? raw.map((bytes) => () => bytes) : CALLS.map((call) => () => encode(call))
-  return {
-    pair: async () => {
-      for (const message of make) {
-        await new Promise<void>((resolve) => {
-          waiting.push(resolve)
-          batch.add(message())
-        })
-      }
-    },
-    cpuMs: () => side.cpuMs(),
-    async [Symbol.asyncDispose]() {
-      socket.terminate()
-      await side[Symbol.asyncDispose]()
-    },
+  return async () => {
+    for (const message of make) {
+      await new Promise<void>((resolve) => {
+        waiting.push(resolve)
+        batch.add(message())
+      })
+    }
   }
 }
 

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { defineConfig } from 'vitest/config'
-import { tiersOf } from './tooling/check/src/tiers.ts'
+import { tierOfFile, tiersOf } from './tooling/check/src/tiers.ts'
 
 const root = import.meta.dirname
 /** In a package, Vitest runs the tests of that package. At the root, it runs all. */
@@ -33,11 +33,13 @@ function projectOf({ path, text }: (typeof files)[number]): keyof typeof PROJECT
   return SELF_CONTAINED.test(path) ? 'shared' : 'isolated'
 }
 
-/** A mode runs these tests. Without one, Vitest runs those of CI. */
-const TAGS_FILTERS: Record<string, string[]> = {
-  quick: ['!slow && !extended'],
-  slow: ['slow'],
-  'on-demand': [],
+/** Selects the tests of a mode in this file. Without a mode, Vitest runs those of CI. */
+function filterOf(mode: string, text: string): string[] {
+  if (mode === 'on-demand') return []
+  // A test has the tag of its file too, but its own decides.
+  if (tierOfFile(text) === 'slow') return ['!extended']
+  if (mode === 'quick') return ['!slow && !extended']
+  return [mode === 'slow' ? 'slow' : 'slow || !extended']
 }
 
 /** Vitest loads a file even if the filter skips all its tests. */
@@ -47,6 +49,20 @@ function hasTestsFor(mode: string, text: string): boolean {
   return mode === 'on-demand' || tiers.has('quick') || tiers.has('slow')
 }
 
+/** A project has only one filter, so the slow files get their own. */
+function projectsOf(mode: string) {
+  const chosen = files.filter(({ text }) => hasTestsFor(mode, text))
+  const groups = Map.groupBy(
+    chosen,
+    (file) => `${projectOf(file)}${tierOfFile(file.text) === 'slow' ? '-slow' : ''}`,
+  )
+  return [...groups].map(([name, own]) => {
+    const [first] = own as [(typeof files)[number]]
+    const [include, tagsFilter] = [own.map(({ path }) => path), filterOf(mode, first.text)]
+    return { extends: true, test: { name, include, tagsFilter, ...PROJECTS[projectOf(first)] } }
+  })
+}
+
 export default defineConfig(({ mode }) => ({
   root,
   // Tests run on the sources. The condition stands in both places because Vitest resolves what the
@@ -54,12 +70,7 @@ export default defineConfig(({ mode }) => ({
   ssr: { resolve: { conditions: ['@holdfast/source', 'node', 'default'] } },
   resolve: { conditions: ['@holdfast/source'] },
   test: {
-    projects: Object.entries(PROJECTS).map(([name, options]) => {
-      const own = files.filter((file) => projectOf(file) === name && hasTestsFor(mode, file.text))
-      const include = own.map(({ path }) => path)
-      const tagsFilter = TAGS_FILTERS[mode] ?? ['slow || !extended']
-      return { extends: true, test: { name, include, tagsFilter, ...options } }
-    }),
+    projects: projectsOf(mode),
     tags: [
       { name: 'slow', description: 'Runs in `pnpm test:slow`, not in `pnpm test`.' },
       { name: 'extended', description: 'Runs in `pnpm test:extended`, not in CI.' },

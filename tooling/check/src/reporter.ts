@@ -3,7 +3,6 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Reporter, TestCase, TestModule, TestSpecification, Vitest } from 'vitest/node'
 import { packageOf, REPORT } from './gates.ts'
-import { tierOf } from './tiers.ts'
 import type { TestReport } from './total.ts'
 
 export default class ProgressReporter implements Reporter {
@@ -25,7 +24,8 @@ export default class ProgressReporter implements Reporter {
   onTestModuleEnd(file: TestModule): void {
     const folder = packageOf(file.moduleId)
     for (const test of file.children.allTests()) {
-      if (tierOf(test.tags) === this.#mode) this.#count(test, folder)
+      // The tags of the file come first, and the test's own last.
+      if ((test.tags.at(-1) ?? 'quick') === this.#mode) this.#count(test, folder)
     }
     this.#pending.splice(this.#pending.indexOf(folder), 1)
     const progress = `[${this.#files - this.#pending.length}/${this.#files} files]`

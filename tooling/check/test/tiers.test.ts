@@ -14,7 +14,7 @@ const pathsWith = (pattern: RegExp, among = files) =>
 test.for([
   [undefined, undefined, ['quick']],
   [undefined, 'extended', ['quick', 'extended']],
-  ['slow', undefined, ['slow']],
+  ['slow', 'extended', ['slow', 'extended']],
   ['extended', undefined, ['extended']],
   ['extended', 'slow', ['extended', 'slow']],
 ])('a file with the tag %s and a test with %s are in %j', ([ofFile, ofTest, tiers]) => {
@@ -27,10 +27,6 @@ test('each tag is written where and as `tiersOf` finds it, so that no command mi
   expect(pathsWith(/\btags:|@module-tag/, helpers)).toEqual([])
   expect(pathsWith(/\btags:(?! '(slow|extended)')/)).toEqual([])
   expect(pathsWith(/(?<!^\/\/ )@module-tag|@module-tag(?! (slow|extended)$)/m)).toEqual([])
-})
-
-test('no slow file has an extended test, which would run in CI all the same', () => {
-  expect(pathsWith(/@module-tag slow.*\btags: 'extended'/s)).toEqual([])
 })
 
 test('no test has retries', () => {

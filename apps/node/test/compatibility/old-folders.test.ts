@@ -30,6 +30,8 @@ function copyOf(folder: string): string {
 
 const textOf = (...path: string[]): string => readFileSync(join(...path), 'utf8').trim()
 const lastTokenOf = (folder: string): bigint => BigInt(textOf(folder, 'last-fencing-token'))
+/** Before the log of reservations, only the shutdown of a single node saved an orphan. */
+const hasLog = (folder: string): boolean => globSync(`${folder}/*/record/reservations`).length > 0
 
 type Stored = DurableRecord & { view: View }
 
@@ -54,15 +56,19 @@ function startAlone(folder: string, options: Partial<NodeOptions> = {}): Promise
 }
 
 /** On a busy machine, a node with the fast timing may lose its lease meanwhile. */
-async function nextToken(node: Node, name = 'orphan'): Promise<bigint | undefined> {
+async function tokenBy(node: Node, take): Promise<bigint | undefined> {
   try {
     await using cluster = await node.connect()
-    return await cluster.lockspace('old').request(name, ({ token }) => token)
+    await using lock = await take(cluster.lockspace('old'))
+    return lock.token
   } catch (error) {
     if (!/authority-lost/.test(String(error))) throw error
-    return await nextToken(node, name)
+    return await tokenBy(node, take)
   }
 }
+
+const nextToken = (node: Node, name = 'orphan') => tokenBy(node, (space) => space.acquire(name))
+const adoptedToken = (node: Node) => tokenBy(node, (space) => space.acquireOrphan('orphan'))
 
 test.concurrent.for(globSync('*/one-*', { cwd: fixtures }))('%s', async (name, { expect }) => {
   const written = join(fixtures, name)
@@ -72,8 +78,8 @@ test.concurrent.for(globSync('*/one-*', { cwd: fixtures }))('%s', async (name, {
     const token = textOf(written, 'n1/client-token')
     await using cluster = await connect(node.address, { token })
     const space = cluster.lockspace('old')
-    // No other folder has locks: the first 0.1.0 saved none, and a crash saves none.
-    if (name.endsWith('one-stopped') && !name.startsWith('320cae5'))
+    // The first 0.1.0 saved no locks.
+    if (hasLog(written) || (name.endsWith('one-stopped') && !name.startsWith('320cae5')))
       await (await space.acquireOrphan('orphan')).unlock()
     expect((await space.acquire('orphan')).token).toBeGreaterThan(lastTokenOf(written))
   }
@@ -90,7 +96,10 @@ test.concurrent.for(ofThree)('%s', async (name, { expect }) => {
   for (const node of names) {
     nodes.push(await cluster.start(node, { dataDir: join(folder, node), timing }))
   }
-  for (const node of nodes) expect(await nextToken(node)).toBeGreaterThan(lastTokenOf(written))
+  const free = hasLog(written) ? 'free' : 'orphan'
+  for (const node of nodes)
+    expect(await nextToken(node, free)).toBeGreaterThan(lastTokenOf(written))
+  if (hasLog(written)) expect(await adoptedToken(nodes[0])).toBeGreaterThan(lastTokenOf(written))
   await cluster.close()
   for (const node of names) {
     expect(await identityOf(join(folder, node))).toEqual(await identityOf(join(written, node)))

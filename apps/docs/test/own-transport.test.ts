@@ -80,7 +80,7 @@ test('daemons serve the commands, and a blocked client outlives its node', async
   expect(lock.held).toBe(true)
   await lock.convert('PR')
   expect((await holdfast(['locks'], environment)).text).toMatch(/\ba\b.*PR/)
-}, 180_000)
+})
 
 test('declare-dead asks a member through its transport, or not at all', async () => {
   const store = ['--store', `sqlite:${join(folder, 'dead.db')}`]
@@ -90,7 +90,7 @@ test('declare-dead asks a member through its transport, or not at all', async ()
   node.kill('SIGKILL')
   expect((await holdfast(['declare-dead', '--yes', ...store])).text).toMatch(/give --transport/)
   expect((await holdfast(['declare-dead', '--yes', ...both])).text).toMatch(/Declared dead/)
-}, 120_000)
+})
 
 test.for([
   [['status', '--transport', './none.js', '--address', 'x'], /none.js is not found/],

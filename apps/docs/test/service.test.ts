@@ -13,7 +13,7 @@ import { startProgram } from './program.ts'
 const pathOf = (name: string): string => join(import.meta.dirname, '..', name)
 const read = (name: string): string => readFileSync(pathOf(name), 'utf8')
 const SERVICE = read('examples/service.mjs')
-const PATIENCE = { timeout: 90_000, interval: 100 }
+const PATIENCE = { interval: 100 }
 const PERIOD_MS = 2_000
 
 test('the service has at most 35 lines and two options, and the manual shows it', {

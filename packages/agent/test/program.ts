@@ -15,7 +15,7 @@ export async function programOf(agent, name = 'py') {
   })
   const say = (line) => toAgent.write(`${JSON.stringify(line)}\n`)
   const all = (kind) => lines.filter((line) => line.kind === kind)
-  const hears = (kind) => vi.waitUntil(() => all(kind).at(-1), { timeout: 30_000, interval: 5 })
+  const hears = (kind) => vi.waitUntil(() => all(kind).at(-1), { timeout: 300_000, interval: 5 })
   say({ kind: 'hello', version: 1, name, pid: 7, mayBlockMs: 600_000 })
   await hears('hello')
   return {

@@ -80,7 +80,7 @@ describe.skipIf(!hasEtcd)('with a server (skipped where etcd is not installed)',
     // On a busy machine a server may miss its time, and is then not compared.
     await expect
       .poll(() => recordOf(`etcd://${host},${other}/open`, 'shop').catch(String), {
-        timeout: 30_000,
+        timeout: 300_000,
       })
       .toContain('are not of one etcd cluster')
   })

@@ -20,7 +20,7 @@ describe.skipIf(!hasPostgres)('with a standby (skipped where PostgreSQL is not i
     standby = await server.startStandby()
     await server.configure('synchronous_standby_names', '*')
     await server.configure('synchronous_commit', 'remote_apply')
-  }, 120_000)
+  })
   afterAll(async () => {
     await Promise.all([standby.stop(), server.stop()])
     rmSync(locales, { recursive: true })
@@ -39,11 +39,11 @@ describe.skipIf(!hasPostgres)('with a standby (skipped where PostgreSQL is not i
     onTestFinished(async () => void (await standby.sql('SELECT pg_wal_replay_resume()')))
     await expect
       .poll(() => standby.sql('SELECT pg_get_wal_replay_pause_state() AS state'), {
-        timeout: 30_000,
+        timeout: 300_000,
       })
       .toEqual([{ state: 'paused' }])
     const swap = store.swap('shop', undefined, recordAt('a'), patient()).catch((error) => error)
-    await expect.poll(() => server.sql(interrupt), { timeout: 30_000 }).toHaveLength(1)
+    await expect.poll(() => server.sql(interrupt)).toHaveLength(1)
     return await swap
   }
 

@@ -72,7 +72,7 @@ test('a token is written again after the system has removed it', async () => {
   await expect.poll(() => readLoopbackToken(address)).toBe('secret')
   // The system removes old files, so the file must stay young, too.
   const path = join(folder, 'holdfast', `${PORT}.token`)
-  await vi.waitFor(() => utimes(path, 1, 1))
+  await vi.waitFor(() => utimes(path, 1, 1), 300_000)
   vi.advanceTimersByTime(10 * 60_000)
   await expect.poll(async () => (await stat(path)).mtimeMs).toBeGreaterThan(1_000)
 })

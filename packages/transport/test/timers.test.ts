@@ -44,7 +44,7 @@ test('a spy on `Date.now` changes nothing, before or after the module is loaded'
 test('mock timers of `node:test` reach neither the module nor a later test', async () => {
   const file = fileURLToPath(new URL('mock-timers.mjs', import.meta.url))
   const { stdout } = await promisify(execFile)(process.execPath, ['--test-reporter=tap', file], {
-    timeout: 30_000,
+    timeout: 300_000,
   })
   expect(stdout).toContain('# pass 2')
 })

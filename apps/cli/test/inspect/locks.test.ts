@@ -36,9 +36,7 @@ async function rows(...args: readonly string[]): Promise<readonly string[]> {
   )
 }
 
-test('locks finds those of a name, also one below others, and tells who blocks whom', {
-  tags: 'slow',
-}, async () => {
+test('locks finds those of a name, also one below others, and tells who blocks whom', async () => {
   const [mine, theirs] = [one, other].map((each) => each.node)
   expect(await rows('--resource', 'orders', '42')).toEqual([
     expect.stringMatching(

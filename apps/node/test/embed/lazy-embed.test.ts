@@ -45,7 +45,7 @@ test('`close` does not wait for a store that never comes', async () => {
   const store = vi.fn(() => new Promise(() => undefined))
   const cluster = await embed({ ...OPTIONS, store })
   const call = expect(cluster.lockspace('s').acquire('a')).rejects.toThrow('close')
-  await vi.waitFor(() => expect(store).toHaveBeenCalled())
+  await expect.poll(() => store).toHaveBeenCalled()
   await Promise.all([cluster.close(), call])
 })
 

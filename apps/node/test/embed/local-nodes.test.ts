@@ -11,7 +11,7 @@ test('a node publishes the place of its store once that is known', async () => {
   onTestFinished(withdraw)
   expect(await published()).toBe('db (n1)')
   place = 'db?table=public.holdfast'
-  await expect.poll(published, { timeout: 15_000 }).toBe(place)
+  await expect.poll(published).toBe(place)
   await Promise.resolve(withdraw())
   expect(await published()).toBeUndefined()
 })

@@ -107,6 +107,6 @@ describe.runIf(process.platform === 'linux')('on Linux', () => {
     const idle = await Promise.all(Array.from({ length: 600 }, () => files.open(name)))
     expect(pins()).toBe(500)
     idle.length = 0
-    await expect.poll(() => collect() ?? pins(), { timeout: 20_000 }).toBe(1)
+    await expect.poll(() => collect() ?? pins()).toBe(1)
   })
 })

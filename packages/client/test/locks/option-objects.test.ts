@@ -106,7 +106,7 @@ describe.each(Object.entries(shapes))('%s', (_, as) => {
     await using cluster = await createCluster(as({ openPort: node.openPort, onCallbackError }))
     cluster.onClosed(() => Promise.reject(new Error('of the callback')))
     node.cut('by the test')
-    await vi.waitFor(() => expect(onCallbackError).toHaveBeenCalled())
+    await expect.poll(() => onCallbackError).toHaveBeenCalled()
   })
 })
 

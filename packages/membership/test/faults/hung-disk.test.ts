@@ -16,7 +16,7 @@ function takeOverMs(world: World, watcher: string, dead: string): number | undef
     const { view, activeEpoch } = world.process(watcher).machine
     const isMember = view?.members.some(({ node }) => node === dead) ?? true
     return !isMember && activeEpoch === view?.epoch
-  }, 60_000)
+  })
 }
 
 describe('a disk that hangs', () => {

@@ -1,5 +1,5 @@
 /** Process and host statistics from Linux's `/proc`. */
-import { globSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 
 /** The memory of the processes in bytes: their proportional set size (PSS), or another field of `smaps_rollup`. */
 export function memoryOf(pids: readonly number[], field = 'Pss'): number {
@@ -9,7 +9,9 @@ export function memoryOf(pids: readonly number[], field = 'Pss'): number {
 
 /** The bytes that just-in-time compilers have written: resident, executable, and from no file. */
 export function machineCodeOf(pids: readonly number[]): number {
-  const mappings = pids.flatMap((pid) => [
+  // A compiler has threads of its own. Reading the maps of hundreds of database backends would take seconds.
+  const threaded = pids.filter((pid) => threadsOf(pid).length > 1)
+  const mappings = threaded.flatMap((pid) => [
     ...readIfAlive(`/proc/${pid}/smaps`).matchAll(/^\S+ r.xp 0+ 00:00 0 .*?^Rss: +(\d+)/gms),
   ])
   return 1_024 * sum(mappings.map(([, kib]) => Number(kib)))
@@ -21,7 +23,7 @@ export const V8_THREADS = 'V8Worker'
 /** The CPU time used by the processes' live threads, or by those with `name` in theirs, in µs. */
 export function cpuTimeOf(pids: readonly number[], name?: string): number {
   const ofThreads = (pid: number): number[] =>
-    globSync(`/proc/${pid}/task/*`)
+    threadsOf(pid)
       .filter((task) => name === undefined || readIfAlive(`${task}/comm`).includes(name))
       .map((task) => Number(readIfAlive(`${task}/schedstat`).split(' ')[0]))
   return sum(pids.flatMap(ofThreads)) / 1_000
@@ -58,7 +60,15 @@ function read(pid: number, file: string): string {
   return readFileSync(`/proc/${pid}/${file}`, 'latin1')
 }
 
-/** Servers start and end helper processes of their own. */
+/** The folder of each thread. Servers start and end helper processes of their own. */
+function threadsOf(pid: number): readonly string[] {
+  try {
+    return readdirSync(`/proc/${pid}/task`).map((task) => `/proc/${pid}/task/${task}`)
+  } catch {
+    return []
+  }
+}
+
 function readIfAlive(path: string): string {
   try {
     return readFileSync(path, 'latin1')

@@ -2,7 +2,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { root } from '../src/gates.ts'
-import { tiersOf } from '../src/tiers.ts'
+import { tierOfFile, tiersOf } from '../src/tiers.ts'
 
 const files = globSync('{packages,apps,tooling}/*/{test,everywhere}/**/*.ts', { cwd: root })
   .filter((path) => !path.endsWith('tiers.test.ts'))
@@ -19,7 +19,8 @@ test.for([
   ['extended', 'slow', ['extended', 'slow']],
 ])('a file with the tag %s and a test with %s are in %j', ([ofFile, ofTest, tiers]) => {
   const lines = [ofFile && ['// @module', `tag ${ofFile}`].join('-'), ofTest && `tags: '${ofTest}'`]
-  expect([...tiersOf(lines.join('\n'))]).toEqual(tiers)
+  const text = lines.join('\n')
+  expect([tierOfFile(text), [...tiersOf(text)]]).toEqual([tiers[0], tiers])
 })
 
 test('each tag is written where and as `tiersOf` finds it, so that no command misses its test', () => {

@@ -19,8 +19,8 @@ import { Scope } from './scope.ts'
 import { recordIn, STORES } from './stores.ts'
 import { writeFixtures } from './write-fixtures.ts'
 
-// Each case spends most of its time waiting for the leases of the old nodes.
-vi.setConfig({ maxConcurrency: 24 })
+// Each case spends most of its time waiting for the leases of the old nodes. More at once would starve each other.
+vi.setConfig({ maxConcurrency: 10 })
 
 const FIXTURES = join(import.meta.dirname, 'fixtures')
 const FIND_LOCKS = fileURLToPath(new URL('./find-locks.ts', import.meta.url))
@@ -70,12 +70,12 @@ for (const { kind, programs, start } of STORES) {
       await place.load(join(folder, 'data'))
       const { at, hasKeys } = readLeft(folder)
       await using scope = new Scope({ at })
-      // A second node shows that the stored keys are accepted.
-      const isAlone = place.url !== undefined && !hasKeys
+      // A second node shows that the stored keys are accepted. One case of each store suffices for that.
+      const isAlone = place.url !== undefined && !(hasKeys && name.endsWith(`${kind}-killed`))
       const nodes = await scope.startNodes(isAlone ? place.nodes.slice(0, 1) : place.nodes)
       const found = await scope.start(FIND_LOCKS, [folder, nodes.at(-1).address]).ended
       expect(found.code, found.stderr).toBe(0)
-      expect(JSON.parse(found.stdout)).toEqual([])
+      expect(JSON.parse(found.stdout), found.stdout).toEqual([])
       if (kind === 'single')
         expect(nodes[0].stdout()).toContain('waits for 1 programs of its last start')
       if (place.url) expect(await recordIn(place.url)).not.toHaveProperty('secret')

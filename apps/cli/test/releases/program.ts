@@ -78,12 +78,14 @@ const calls = {
   },
   redeem: async ({ resource, ticket }) => use(resource, await redeem(space, ticket), delay(1)),
   /** Resolves with true if the job has run. */
-  runOnce: (job: string) =>
-    runOnce(space, job, () => undefined, {
-      atLeastMs: 3_600_000,
-      leaveMark: true,
-      returnEarly: true,
-    }),
+  runOnce: (job: string) => runOnce(space, job, { tick: 'once' }, () => undefined),
+  /** Leaves a persistent lock as an orphan. */
+  async orphan(resource: string) {
+    const lock = await space.acquire(resource, { persistent: true })
+    process.send({ hold: { resource, by: name, from: now(), to: now(), token: lock.token } })
+    await lock.handle.unlock({ orphan: true })
+  },
+  adopt: async (resource: string) => use(resource, await space.acquireOrphan(resource), delay(1)),
   async finish() {
     isStopping = true
     stop.resolve()

@@ -1,5 +1,5 @@
 /**
- * The manual's steps from 0.4.0, on real processes, while programs of both releases use the cluster.
+ * A rolling upgrade from the last release, on real processes, while programs of both releases use the cluster.
  * Most trials have the default timing, so they need an otherwise idle machine.
  */
 import { spawn } from 'node:child_process'
@@ -13,7 +13,6 @@ import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest'
 import { needs, newFolder, startEtcdCluster, startPostgres, urlAt } from '../stores/servers.ts'
 import { isOnDemand, SOURCE, watch } from '../support/running.ts'
 import { checkOut, hasCommit, REPOSITORY } from './checkout.ts'
-import { recordIn } from './stores.ts'
 
 const token = 'a-token-for-the-clients'
 const peerToken = 'a-token-for-the-nodes'
@@ -28,11 +27,9 @@ function start(file: string, args: readonly string[], variables = {}, ipc = []) 
   return running
 }
 
-const run = (port: number, ...args: string[]) =>
-  start(join(REPOSITORY, 'apps/cli/src/main.ts'), [...args, '--address', addressOf(port)]).ended
-
-async function holdfast(port: number, ...args: string[]): Promise<string> {
-  const { code, stdout, stderr } = await run(port, ...args)
+async function timingAt(address: string): Promise<string> {
+  const main = join(REPOSITORY, 'apps/cli/src/main.ts')
+  const { code, stdout, stderr } = await start(main, ['timing', '--address', address]).ended
   expect(code, stderr).toBe(0)
   return stdout
 }
@@ -85,40 +82,12 @@ const NODES = {
   },
 }
 
-/** Dials the members as a node of 0.4.0 does, with the secret in today's record. Returns the check that it is useless. */
-async function holdSecret(store: string): Promise<() => Promise<void>> {
-  const { webSocketTransport } = await import(`${REPOSITORY}/packages/transport-ws/src/index.ts`)
-  const { secret, view } = await recordIn(store)
-  const transport = webSocketTransport({
-    identity: { cluster: 'holdfast', node: 'reader', incarnation: 'f'.repeat(16), role: 'peer' },
-    tokens: { peer: secret },
-    sharedKey: () => secret,
-  })
-  onTestFinished(() => transport.close())
-  let open = 0
-  for (const { address } of view.members) {
-    const channel = await transport.dial({ address })
-    open += 1
-    channel.receive({ onFrame: () => undefined, onClose: () => (open -= 1) })
-  }
-  return async () => {
-    await expect.poll(() => recordIn(store)).toMatchObject({ format: 3, keys: [{}, {}, {}] })
-    expect(JSON.stringify(await recordIn(store))).not.toContain(secret)
-    await expect.poll(() => open).toBe(0)
-    for (const { address } of view.members)
-      await expect(transport.dial({ address })).rejects.toThrow(/401|retired|handshake failure/)
-  }
-}
-
 /** Each node in turn, the first one back and forth again. Then an old program pauses for most of its session timeout. */
-async function steps({ nodes, restart, work, released, old, hasTimeout, store }): Promise<void> {
+async function steps({ nodes, restart, work, released, old, hasTimeout }): Promise<void> {
   await restart(0)
-  // The last node of 0.4.0 takes the way back with it.
+  // The way back ends with the last old node.
   if (nodes.length > 1) await restart(0, released)
-  for (const at of [...nodes.keys()].slice(0, -1)) await restart(at)
-  const expectSecretUseless = store && (await holdSecret(store))
-  await restart(nodes.length - 1)
-  await expectSecretUseless?.()
+  for (const at of nodes.keys()) await restart(at)
   await work()
   if (hasTimeout) {
     old.child.kill('SIGSTOP')
@@ -128,12 +97,8 @@ async function steps({ nodes, restart, work, released, old, hasTimeout, store })
   }
 }
 
-async function upgrade(trial, released: string, startNode, given): Promise<void> {
-  const settings = given.map(({ lacksDirectory: _, ...one }) => one)
-  const first = given.map(({ lacksDirectory, dataDir, ...one }) =>
-    lacksDirectory || !dataDir ? one : { ...one, dataDir },
-  )
-  const nodes = await Promise.all(first.map((one) => startNode(trial, released, one)))
+async function upgrade(trial, released: string, startNode, settings): Promise<void> {
+  const nodes = await Promise.all(settings.map((one) => startNode(trial, released, one)))
   const addresses = settings.map(({ port }) => addressOf(port))
   const client = (name: string, checkout: string) =>
     startProgram(trial, { name, checkout, addresses })
@@ -147,11 +112,6 @@ async function upgrade(trial, released: string, startNode, given): Promise<void>
     await expect.poll(() => Math.min(turns('old'), turns('new'))).toBeGreaterThan(40)
   }
   const tickets = []
-  let redeemed = 0
-  const redeemAll = async () => {
-    for (; redeemed < tickets.length; redeemed += 1)
-      await (redeemed % 3 ? current : old).call('redeem', tickets[redeemed])
-  }
   const restart = async (at: number, checkout = REPOSITORY) => {
     const replicas = nodes.filter((node) => node.call)
     for (const giver of [old, current, ...replicas]) {
@@ -159,6 +119,7 @@ async function upgrade(trial, released: string, startNode, given): Promise<void>
       tickets.push({ resource, ticket: await giver.call('handOver', resource) })
       await old.call('wait', [resource])
       expect(await giver.call('runOnce', `job-of-${resource}`)).toBe(true)
+      await giver.call('orphan', `orphan-of-${resource}`)
     }
     for (const { name } of replicas) await current.call('wait', locksOf(name))
     await work()
@@ -166,18 +127,17 @@ async function upgrade(trial, released: string, startNode, given): Promise<void>
     await nodes[at].stop()
     nodes[at] = await startNode(trial, checkout, settings[at])
     trial.note(`node ${at} is back`)
-    // The new disk gets its vote by a later view.
-    if (given[at].lacksDirectory)
-      await expect
-        .poll(() => holdfast(settings[at].port, 'members'))
-        .toContain('3 of 3 votes heard')
   }
 
-  const hasTimeout = (await holdfast(settings[0].port, 'timing')).includes('sessionTimeoutMs')
-  await steps({ nodes, restart, work, released, old, hasTimeout, store: settings[0].store })
+  const hasTimeout = (await timingAt(addresses[0])).includes('sessionTimeoutMs')
+  await steps({ nodes, restart, work, released, old, hasTimeout })
   await work()
 
-  await redeemAll()
+  for (const [at, ticket] of tickets.entries()) {
+    const { call } = at % 3 ? current : old
+    await call('redeem', ticket)
+    await call('adopt', `orphan-of-${ticket.resource}`)
+  }
   for (const { resource } of tickets)
     for (const { call } of [old, current])
       expect(await call('runOnce', `job-of-${resource}`), `the marker of ${resource}`).toBe(false)
@@ -237,10 +197,10 @@ async function onKubernetes(secrets: string) {
   return onStore(`kubernetes:?${new URLSearchParams({ server: server.url, serviceAccountDir })}`)
 }
 
-const RELEASE = '0cd6eec0'
+const RELEASE = 'c677c2c9'
 
 describe.runIf(isOnDemand && hasCommit(RELEASE))(
-  'from 0.4.0; skipped without the history, or the store',
+  'from 0.5.0; skipped without the history, or the store',
   () => {
     let released: string
     beforeAll(() => {
@@ -275,13 +235,11 @@ describe.runIf(isOnDemand && hasCommit(RELEASE))(
       needs('initdb')(`${kind} on PostgreSQL`, trialOf(startNode, postgres))
       needs('etcd', 'openssl')(`${kind} on etcd`, trialOf(startNode, etcd))
     }
-    const inMemory = async () => (await voters()).map((one) => ({ ...one, lacksDirectory: true }))
-    needs()('replicas that had no directory', trialOf(NODES.replicas, inMemory))
     needs('ip')('replicas with TLS between them', trialOf(NODES.replicas, withTls))
-    const newRole = () => onKubernetes('holdfast holdfast.tickets')
-    const oldRole = () => onKubernetes('holdfast')
-    needs(...KUBERNETES_PROGRAMS)('daemons on Kubernetes', trialOf(NODES.daemons, newRole))
-    needs(...KUBERNETES_PROGRAMS)('replicas on Kubernetes', trialOf(NODES.replicas, oldRole))
+    const bothSecrets = () => onKubernetes('holdfast holdfast.tickets')
+    const oneSecret = () => onKubernetes('holdfast')
+    needs(...KUBERNETES_PROGRAMS)('daemons on Kubernetes', trialOf(NODES.daemons, bothSecrets))
+    needs(...KUBERNETES_PROGRAMS)('replicas on Kubernetes', trialOf(NODES.replicas, oneSecret))
     needs()('a single daemon', trialOf(NODES.daemons, alone))
   },
 )

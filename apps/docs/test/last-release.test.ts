@@ -10,9 +10,14 @@ import { readConfiguration } from '@holdfast/node/internal/settings'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
 
-const RELEASE = '0cd6eec0'
+const RELEASE = 'c677c2c9'
 const ROOT = join(import.meta.dirname, '../../..')
 const hasHistory = spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: ROOT }).status === 0
+/** The release's tests of the manual's guides, of its tutorial, and of the packages' READMEs. */
+const IN_CI = /(readme|examples?|docs\/test\/(guide|member|monitoring|programs|tutorial))\.test/
+/** Its tests of the examples that need a database, another lock library or another language. */
+const EXTENDED =
+  /docs\/test\/(service|own-transport|four-languages|java|switching\/(?!holders|pages)[\w-]+)\.test/
 
 let cwd: string
 const read = (path: string) => fs.readFileSync(join(cwd, path), 'utf8')
@@ -30,8 +35,6 @@ function mixWithToday(): void {
     '{packages,apps,tooling}/*/{src,node_modules,package.json}',
     // This stands in for a node.
     'packages/client/test/support/engine-node.ts',
-    // This knows which parts of the output mean nothing.
-    'apps/docs/test/tutorial/values.ts',
   ]
   for (const path of fs.globSync(ofToday, { cwd: ROOT })) {
     if (!fs.existsSync(join(cwd, path, '..'))) continue
@@ -39,23 +42,19 @@ function mixWithToday(): void {
     if (path.endsWith('.json')) fs.copyFileSync(join(ROOT, path), join(cwd, path))
     else fs.symlinkSync(join(ROOT, path), join(cwd, path))
   }
-  // An announced break: `lead` campaigns again by itself, so the loop around it prints no loss.
-  const programs = 'apps/docs/test/programs.test.ts'
-  const printsLoss = 'await first.said(/^the term of this process has ended/)'
-  fs.writeFileSync(join(cwd, programs), read(programs).replace(printsLoss, ''))
-  // Another: a node without a disk keeps tickets and orphans only with `quickStart`.
-  const guide = 'apps/docs/test/guide.test.ts'
-  const start = "createNode({ name: 'n1',"
-  fs.writeFileSync(join(cwd, guide), read(guide).replace(start, `${start} quickStart: true,`))
-  // The types of Node.js 26 give `tracingChannel` other type parameters.
-  const tracing = 'apps/docs/examples/opentelemetry.ts'
-  fs.writeFileSync(join(cwd, tracing), read(tracing).replace('Channel<unknown, ', 'Channel<'))
 }
 
 async function run(tool: string, ...args: string[]): Promise<string> {
   const env = { PATH: process.env['PATH'], HOME: process.env['HOME'], NO_COLOR: '1' }
   const running = promisify(execFile)(join(ROOT, 'node_modules/.bin', tool), args, { cwd, env })
   return (await running.catch(({ stdout, stderr }) => expect.fail(stdout + stderr))).stdout
+}
+
+/** Runs these tests of the release, which mostly wait, and returns how many have passed. */
+async function passedOf(pattern: RegExp): Promise<number> {
+  const files = find('{packages,apps}/*/test/**/*.test.ts').filter((file) => pattern.test(file))
+  const report = await run('vitest', 'run', '--reporter=dot', '--maxWorkers=4', ...files)
+  return Number(/Tests +(\d+) passed/.exec(report)[1])
 }
 
 /** Throws unless today's command takes these arguments. Runs nothing. */
@@ -81,11 +80,11 @@ function variablesOf({ env }): Record<string, string> {
   return Object.fromEntries(entries)
 }
 
-describe.runIf(hasHistory)('0.4.0 (skipped without the git history)', () => {
+describe.runIf(hasHistory)('0.5.0 (skipped without the git history)', () => {
   beforeAll(mixWithToday)
   afterAll(() => fs.rmSync(cwd, { recursive: true }))
 
-  test('its examples compile', async () => {
+  test.concurrent('its examples compile', async () => {
     const files = find('{packages,apps}/*/examples/**/*.ts')
     expect(files.length).toBeGreaterThan(40)
     const config = { extends: './tsconfig.json', include: files }
@@ -93,12 +92,12 @@ describe.runIf(hasHistory)('0.4.0 (skipped without the git history)', () => {
     await run('tsc', '-p', 'tsconfig.gate.json')
   })
 
-  test('its examples and its tutorial do what its tests expect of them', async () => {
-    const files = find('{packages,apps}/*/test/**/*.test.ts').filter((file) =>
-      /(readme|examples?|docs\/test\/(guide|member|programs|tutorial))\.test/.test(file),
-    )
-    const report = await run('vitest', 'run', '--reporter=dot', ...files)
-    expect(Number(/Tests +(\d+) passed/.exec(report)[1])).toBeGreaterThan(80)
+  test.concurrent('its examples and its tutorial do what its tests expect of them', async () => {
+    expect(await passedOf(IN_CI)).toBeGreaterThan(80)
+  })
+
+  test('so do the other examples of its manual', { tags: 'extended' }, async () => {
+    expect(await passedOf(EXTENDED)).toBeGreaterThan(40)
   })
 
   test('a node takes the settings of its manifests, and so of its chart', () => {

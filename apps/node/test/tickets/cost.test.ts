@@ -83,9 +83,11 @@ test('plain locks change no file of a node', { tags: 'slow' }, async () => {
   const dataDir = await folderOfTest()
   const { space } = await start({ name: 'n1', dataDir })
   const files = () =>
-    readdirSync(dataDir, { recursive: true }).map((name) => {
-      const { size, mtimeNs } = statSync(join(dataDir, name), { bigint: true })
-      return `${name} ${size} ${mtimeNs}`
+    readdirSync(dataDir, { recursive: true }).flatMap((name) => {
+      // The node's periodic check of its disk makes and removes this file, which touches its directory.
+      if (name.endsWith('probe')) return []
+      const stats = statSync(join(dataDir, name), { bigint: true })
+      return stats.isDirectory() ? name : `${name} ${stats.size} ${stats.mtimeNs}`
     })
   await delay(1_000)
   const before = files()

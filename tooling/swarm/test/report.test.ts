@@ -36,13 +36,6 @@ test('one kind of call that never came to anything is enough', () => {
   ])
 })
 
-test('a rare kind must happen once in a long run', () => {
-  const gaps = (demotions: number, seeds: number) =>
-    findCoverageGaps({ ...busy(100_000), demotions }, seeds)
-  expect(gaps(0, 500)).toEqual(['no demotions in 500 worlds'])
-  expect([...gaps(1, 500), ...gaps(0, 200)]).toEqual([])
-})
-
 test('a script has its own measure: its rounds, and not the faults of chance', () => {
   const calm = { ...createCounts(), grants: 20_000, rounds: 200 }
   expect(findCoverageGaps(calm, 200, { schedule: 'quiet-rings' })).toEqual([])

@@ -2,7 +2,6 @@
  * All cases in which the swarm accepts what it otherwise reports as a violation. Each quotes the documented
  * limitation that allows it, and a test verifies the quote. The summary of a run counts the uses.
  */
-import type { Millis } from '@holdfast/primitives'
 import type { Random } from '@holdfast/primitives/internal'
 import { DefaultMap } from '../base/default-map.ts'
 import type { CallFact, EventFact } from '../base/facts.ts'
@@ -58,7 +57,7 @@ export const EXEMPTIONS = {
     ({ wasAwaiting }) => wasAwaiting,
   ),
   'revoked-by-operator': when<{ reason: string; hadRevocation: boolean }>(
-    'Revoke the lock',
+    'revokes all locks of one program',
     ({ reason, hadRevocation }) => reason === 'revoked' && hadRevocation,
   ),
   'held-too-long': when<{ message: string }>(
@@ -82,7 +81,7 @@ export const EXEMPTIONS = {
 
   // --- a call fails, or its outcome is unknown ---
   'call-failed-in-faults': when<Faults & { exceedsStallTolerance: boolean }>(
-    'When a lock is lost',
+    'The session ended while the call waited',
     ({ mayLose, exceedsStallTolerance }) => mayLose !== 'nothing' && exceedsStallTolerance,
   ),
   /** The `redeem` of a ticket that is an orphan, or a query of web locks during a long recovery. */
@@ -94,13 +93,9 @@ export const EXEMPTIONS = {
     'No node accepted the program',
     ({ mayLose, triedAddresses }) => mayLose !== 'nothing' && triedAddresses === 1,
   ),
-  'stalled-while-opening': when<{ hasJustWoken: boolean; isOpening: boolean }>(
+  'paused-while-opening': when<{ wasJustPaused: boolean; isOpening: boolean }>(
     'stopped for seconds while it opens a session',
-    ({ hasJustWoken, isOpening }) => hasJustWoken && isOpening,
-  ),
-  'unlock-unread': when<{ hasThread: boolean; stalledMs: Millis; promiseMs: Millis }>(
-    '`LockLostError` from that `unlock`, although it has worked',
-    ({ hasThread, stalledMs, promiseMs }) => hasThread && stalledMs > promiseMs,
+    ({ wasJustPaused, isOpening }) => wasJustPaused && isOpening,
   ),
   'conversion-in-doubt': when<{ hasLimit: boolean }>(
     'A conversion times out while the node does not answer',
@@ -111,8 +106,10 @@ export const EXEMPTIONS = {
     ({ isInDoubt, message }) => isInDoubt || message.includes('the cluster has changed'),
   ),
   /** The new node had no capacity for a replayed request, so the replayed unlock finds no lock. */
-  'repeated-unlock-refused': when<{ reason: string }>('then `LockQuotaError`', ({ reason }) =>
-    reason.startsWith('there is no lock'),
+  'repeated-unlock-refused': when<{ reason: string; wasRequestOverQuota: boolean }>(
+    'then `LockQuotaError`',
+    ({ reason, wasRequestOverQuota }) =>
+      wasRequestOverQuota && reason.startsWith('there is no lock'),
   ),
   /** `sessions`: how many have sent the request. */
   'own-unheard-grant': when<Faults & { sessions: number }>(
@@ -162,10 +159,6 @@ export const EXEMPTIONS = {
     'fails over with a lock that does not conflict with the orphan',
     ({ conflicts }) => !conflicts,
   ),
-  'late-request-orphans': when<{ isPersistentRequest: boolean }>(
-    'The first copy of the request reaches the master only after the program has ended',
-    ({ isPersistentRequest }) => isPersistentRequest,
-  ),
   'dial-in-turn': when<{ mustOutlastOutage(): boolean; wasTried: boolean }>(
     'a load balancer that picks nodes at random',
     ({ mustOutlastOutage, wasTried }) => wasTried && mustOutlastOutage(),
@@ -173,10 +166,6 @@ export const EXEMPTIONS = {
   'node-stays-full': when<{ locks: number; locksMax: number | undefined }>(
     'then `LockQuotaError`',
     ({ locks, locksMax }) => locksMax !== undefined && locks >= locksMax,
-  ),
-  'leave-spared': when<{ needsLostDisk: boolean; hasLatePackets: boolean }>(
-    'A late packet from a lost disk',
-    ({ needsLostDisk, hasLatePackets }) => needsLostDisk && hasLatePackets,
   ),
   'disk-spared': when<{ couldFoundAnew: boolean }>(
     'All initial voters lose their disks',

@@ -11,14 +11,13 @@ export interface LoggedFault {
    * - `one-node`: the other nodes can go on, so by itself it is tolerated at any length.
    * - `severe`: the session timeout promises nothing.
    * - `revocation`: an operator revokes a lock or a session. That explains only losses with that reason.
+   * - `block`: a program blocks its event loop. That excuses nothing, and adds to no outage.
    */
-  readonly kind: 'outage' | 'graceful' | 'one-node' | 'severe' | 'revocation'
+  readonly kind: 'outage' | 'graceful' | 'one-node' | 'severe' | 'revocation' | 'block'
   /** The node that a fault of one node hits, if that is known. */
   readonly node?: NodeName | undefined
   /** Absent for a fault of the cluster, which hits all programs. */
   readonly program?: string | undefined
-  /** True if only the program's event loop stalls. By itself that may fail calls, but costs no lock. */
-  readonly isBlock?: boolean
 }
 
 interface Entry extends LoggedFault {
@@ -89,9 +88,17 @@ export class FaultLog {
     })
   }
 
-  /** True if the program has only blocked its event loop, and nothing else has failed. */
-  hadOnlyBlocks(program: string): boolean {
-    return this.#recent(program).every(({ faults }) => faults.every(({ isBlock }) => isBlock))
+  /** True if the program has blocked its event loop, and the effects of that could last until `since`. */
+  hadBlock(program: string, since?: Instant): boolean {
+    return this.#blocks(program, since).length > 0
+  }
+
+  /** True if the program has blocked its event loop during an outage or the recovery from it. */
+  hadBlockInOutage(program: string, since?: Instant): boolean {
+    const blocks = this.#blocks(program, since)
+    return this.#recent(program, since).some(({ from, recoveredAt }) =>
+      blocks.some((block) => block.from <= recoveredAt && from <= block.until),
+    )
   }
 
   /** True when something had failed at some time in this span, and the cluster had not recovered from it. */
@@ -112,18 +119,26 @@ export class FaultLog {
 
   describe(program: string, since?: Instant): string {
     const faults = this.#recent(program, since).flatMap((outage) => outage.faults)
-    const texts = faults.map(
+    const texts = [...faults, ...this.#blocks(program, since).slice(-3)].map(
       (one) =>
         `${one.kind} of ${one.program ?? one.node ?? 'all'} ${Math.round(one.from)}-${Math.round(one.until)}`,
     )
     return texts.join(', ') || 'no fault'
   }
 
+  #blocks(program: string, since: Instant = this.#setup.now()): readonly Entry[] {
+    const from = since - this.#setup.reachMs
+    return this.#entries.filter(
+      (one) => one.kind === 'block' && one.program === program && from <= one.until,
+    )
+  }
+
   #recent(program: string, since: Instant = this.#setup.now()): readonly Outage[] {
     const { now, promiseMs, reachMs } = this.#setup
     const outages: Outage[] = []
     for (const fault of this.#entries) {
-      if (fault.kind === 'revocation' || (fault.program ?? program) !== program) continue
+      if (fault.kind === 'revocation' || fault.kind === 'block') continue
+      if ((fault.program ?? program) !== program) continue
       const [{ from }, until] = [fault, Math.min(fault.until, now())]
       if (from > (outages.at(-1)?.recoveredAt ?? -Infinity))
         outages.push({ from, until, recoveredAt: until, faults: [] })

@@ -1,5 +1,6 @@
 import type { SessionCall } from '@holdfast/session'
 import { DefaultMap } from '../base/default-map.ts'
+import type { EventFact } from '../base/facts.ts'
 import { type Checker, Violation } from './checker.ts'
 import { createExemptions, type IsExempt } from './exemptions.ts'
 import { KnownRoutes } from './known-routes.ts'
@@ -19,6 +20,8 @@ export function createFirstOutcome(isExempt: IsExempt = createExemptions()): Che
     const route = routes.get(session)
     return route && changes.of(route.secret)
   }
+  /** The locks whose request a node has refused for its capacity, each as `session/lock`. */
+  const overQuota = new Set<string>()
   return {
     name: NAME,
     onCall(fact) {
@@ -28,18 +31,24 @@ export function createFirstOutcome(isExempt: IsExempt = createExemptions()): Che
     },
     onEvent({ process, session, event }) {
       const who = `session ${session} of ${process.node}`
-      if (event.kind === 'closed' && event.detail?.includes('overlapped') === true)
-        throw new Violation(NAME, `${who} has ended: ${event.detail}`)
+      assertNoOverlap(who, event)
       if (event.kind !== 'completion') return
       const known = changesOf(session)
-      const { call, outcome, reason = '' } = event
+      const { call, lock, outcome, reason = '' } = event
+      if (event.code === 'quota') overQuota.add(`${session}/${lock}`)
       if (known?.has(call) !== true) return
       if (outcome === 'granted' || outcome === 'unlocked') known.set(call, true)
       const isContradicted = outcome === 'refused' && known.get(call) === true
-      if (!isContradicted || isExempt('repeated-unlock-refused', { reason })) return
+      const facts = { reason, wasRequestOverQuota: overQuota.has(`${session}/${lock}`) }
+      if (!isContradicted || isExempt('repeated-unlock-refused', facts)) return
       throw new Violation(NAME, `${who} refused call ${call}, which has had its effect: ${reason}`)
     },
   }
+}
+
+function assertNoOverlap(who: string, event: EventFact['event']): void {
+  if (event.kind === 'closed' && event.detail?.includes('overlapped') === true)
+    throw new Violation(NAME, `${who} has ended: ${event.detail}`)
 }
 
 function isChange(call: SessionCall): boolean {

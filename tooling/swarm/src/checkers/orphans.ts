@@ -6,6 +6,7 @@ import { sameRange } from '../base/ranges.ts'
 import { type Checker, Violation } from './checker.ts'
 import { type Claim, conflict } from './conflict.ts'
 import { createExemptions, type IsExempt } from './exemptions.ts'
+import { type Report, throwFinding } from './failures.ts'
 
 const NAME = 'orphans'
 
@@ -15,6 +16,8 @@ interface ResourceOrphans {
   readonly certain: Map<Belief, Incarnation>
   /** The number of orphans that may also exist, in an unknown mode. */
   doubtful: number
+  /** How many late copies of persistent requests may have left an orphan too many. That is a known failure. */
+  lateRequests: number
   /** The former beliefs of doubtful orphans that no known adoption or purge can have taken. */
   readonly untouched: Set<Belief>
   /** True when an adoption was sent and its result never arrived. The master may still execute it. */
@@ -29,7 +32,10 @@ interface ResourceOrphans {
  *
  * The checker `compatible-grants` covers that an orphan blocks conflicting locks until it is adopted or purged.
  */
-export function createOrphans(isExempt: IsExempt = createExemptions()): Checker {
+export function createOrphans(
+  isExempt: IsExempt = createExemptions(),
+  report: Report = throwFinding,
+): Checker {
   const resources = new DefaultMap<string, ResourceOrphans>(noOrphans)
   const purges = new Purges()
   return {
@@ -44,8 +50,14 @@ export function createOrphans(isExempt: IsExempt = createExemptions()): Checker 
     },
     onOrphanConfirmed: (fact) => confirm(resources.of(fact.belief.resource), fact),
     onGrant(fact) {
-      if (fact.adopted && fact.belief.mode !== undefined)
-        adopt(resources.of(fact.belief.resource), fact, fact.belief.mode)
+      const { client, mode, resource } = fact.belief
+      if (!fact.adopted || mode === undefined || adopt(resources.of(resource), fact, mode)) return
+      const sentence = `${client} adopted ${mode} on ${resource}, which nobody left, or somebody has adopted before`
+      if (resources.of(resource).lateRequests-- === 0) throw new Violation(NAME, sentence)
+      report({ kind: 'violation', checker: NAME, sentence, known: 'orphan-too-many' })
+    },
+    onLateRequest(resource) {
+      resources.of(resource).lateRequests += 1
     },
     /**
      * When the adopter and the master are lost together, perhaps no node knows of the adoption. The node that
@@ -109,6 +121,7 @@ function noOrphans(): ResourceOrphans {
   return {
     certain: new Map(),
     doubtful: 0,
+    lateRequests: 0,
     untouched: new Set(),
     contested: false,
     adopted: new Map(),
@@ -123,7 +136,8 @@ function confirm(left: ResourceOrphans, { at, belief, former, incarnation }: Orp
   } else belief.mode = undefined
 }
 
-function adopt(left: ResourceOrphans, { at, belief }: GrantFact, mode: LockMode): void {
+/** Returns false if there was no orphan to adopt. */
+function adopt(left: ResourceOrphans, { at, belief }: GrantFact, mode: LockMode): boolean {
   left.adopted.set(belief, { mode, range: belief.range, owner: belief.owner })
   left.untouched.clear()
   markExpiredDoubtful(left, at)
@@ -140,17 +154,14 @@ function adopt(left: ResourceOrphans, { at, belief }: GrantFact, mode: LockMode)
   ) {
     left.certain.delete(first[0])
     first[0].mode = undefined
-    return
+    return true
   }
   // The completion does not tell which orphan was adopted. A purge of one node would drop some of them and not
   // others, and an orphan does not block its own owner.
   for (const [orphan] of alike) markDoubtful(left, orphan)
+  if (left.doubtful === 0) return false
   left.doubtful -= 1
-  if (left.doubtful >= 0) return
-  throw new Violation(
-    NAME,
-    `${belief.client} adopted ${mode} on ${belief.resource}, which nobody left, or somebody has adopted before`,
-  )
+  return true
 }
 
 function markDoubtful(left: ResourceOrphans, belief: Belief): void {

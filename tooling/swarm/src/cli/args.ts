@@ -8,6 +8,12 @@ export interface Arguments {
   readonly from: number
   /** The only seed to run. */
   readonly seed: number | undefined
+  /** The only saved world to run. */
+  readonly saved: string | undefined
+  /** The name under which the world is saved. */
+  readonly save: string | undefined
+  /** Writes the rates of this run into `rates.json`. */
+  readonly record: boolean
   readonly trace: boolean
   readonly shrink: boolean
   readonly plant: string | undefined
@@ -31,12 +37,6 @@ export function forcedBy(given: Arguments, plant?: Plant): ForcedOptions {
   return schedule === undefined ? forced : { ...forced, schedule }
 }
 
-/** The forced options as arguments, for the command that repeats a seed. */
-export function forcedText({ schedule, long, programs }: Arguments): string {
-  const script = schedule === undefined ? '' : ` --schedule ${schedule}`
-  return `${script}${long ? ' --long' : ''}${programs ? ' --programs' : ''}`
-}
-
 /** Exits the process after `--help`, and with code 64 on a usage error. */
 export function readArguments(argv: readonly string[]): Arguments {
   const given = new Command('pnpm swarm')
@@ -44,13 +44,16 @@ export function readArguments(argv: readonly string[]): Arguments {
     .option('--seeds <n>', 'how many worlds (default: 200; with --plant at most 3000)', wholeNumber)
     .option('--from <seed>', 'the first seed', wholeNumber, 1)
     .option('--seed <seed>', 'play one world, and show its end', wholeNumber)
-    .option('--trace', 'with --seed: show the last events', false)
-    .option('--shrink', 'with --seed: find a smaller world that fails', false)
+    .option('--saved <name>', 'play one saved world, and show its end')
+    .option('--trace', 'with one world: show the last events', false)
+    .option('--shrink', 'with one world: find a smaller one that fails', false)
+    .option('--save <name>', 'with one world: add it to the corpus of the gate')
     .option('--plant <name>', 'plant a bug, and succeed when it is found; or all, or list')
     .option('--schedule <name>', 'every world runs this script')
     .option('--long', 'over a minute each, with the timing of production', false)
     .option('--programs', 'the clients are programs with the real client library', false)
-    .option('--gate', 'the worlds of CI: their seeds follow from the sources', false)
+    .option('--gate', 'the worlds of CI: the corpus, and fresh ones', false)
+    .option('--record', 'later runs are compared with the rates of this one', false)
     .option('--jobs <n>', 'worker processes', wholeNumber, 2)
     .option('--json', 'the report as one object', false)
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 64))

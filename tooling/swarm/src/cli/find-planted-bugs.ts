@@ -1,7 +1,9 @@
+import { newFailureIn } from '../checkers/failures.ts'
 import type { Plant } from '../plants/plant.ts'
 import { findPlant, plants } from '../plants/plants.ts'
+import { seedRange } from '../run/world-spec.ts'
 import { type Arguments, forcedBy } from './args.ts'
-import { playSeeds } from './pool.ts'
+import { playWorlds } from './pool.ts'
 import { createProgress } from './progress.ts'
 
 interface Catch {
@@ -77,11 +79,11 @@ async function firstFailure(
 ): Promise<Find | undefined> {
   const progress = createProgress()
   let find: Find | undefined
-  await playSeeds({
-    ...options,
+  await playWorlds(seedRange(options.from, options.seeds, forcedBy(options, plant)), {
+    jobs: options.jobs,
     plant: withoutBug ? undefined : plant.name,
-    forced: forcedBy(options, plant),
-    onResult({ seed, failure }) {
+    onResult({ spec: { seed }, failures }) {
+      const failure = newFailureIn(failures)
       if (failure !== undefined && seed < (find?.seed ?? Number.POSITIVE_INFINITY)) {
         find = { seed, ...failure }
       }

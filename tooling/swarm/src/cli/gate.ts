@@ -1,13 +1,15 @@
 /**
- * The CI gate. Its seeds derive from a hash of the simulated sources, so every change to them is tested on
- * new worlds, and a local run before a commit is identical to the CI run.
+ * The CI gate plays the fixed corpus, and then fresh worlds. A hash of the simulated sources gives their seeds, so
+ * each change meets new worlds, and a local run before a commit is identical to the CI run.
  */
 import { createHash } from 'node:crypto'
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Arguments } from './args.ts'
+import { corpus, findCorpusGaps } from './corpus.ts'
 import { sweep } from './sweep.ts'
+import { playAndTally } from './tally.ts'
 
 const SIMULATED = [
   'packages/{agent,client,driver,lock-engine,membership,primitives,recovery,session,simulator,transport}/src/**/*.ts',
@@ -16,8 +18,8 @@ const SIMULATED = [
   'apps/node/src/run/announce-exit.ts',
   'tooling/swarm/src/**/*.ts',
 ]
-const WORLDS = 1_000
-const WORLDS_WITH_PROGRAMS = 500
+const WORLDS = 200
+const WORLDS_WITH_PROGRAMS = 32
 /** Large enough that two different hashes share no seed. */
 const SEEDS_PER_HASH = 10_000
 
@@ -29,15 +31,31 @@ export function firstSeedOf(root: string): number {
   return (1 + hash.digest().readUInt32BE()) * SEEDS_PER_HASH
 }
 
-/** Returns 0 when no world has failed. */
-export async function gate(options: Arguments): Promise<number> {
+/** Returns 0 when all parts have passed. A part that fails does not keep the others from running. */
+export async function gate(given: Arguments): Promise<number> {
   const from = firstSeedOf(fileURLToPath(new URL('../../../../', import.meta.url)))
-  const usual = { ...options, from, schedule: undefined, long: false }
+  const codes = [await playCorpus(given)]
   for (const programs of [false, true]) {
     const seeds = programs ? WORLDS_WITH_PROGRAMS : WORLDS
-    if (!options.json)
-      console.log(`gate: ${seeds} worlds${programs ? ' with programs' : ''} from seed ${from}`)
-    if ((await sweep({ ...usual, seeds, programs })) !== 0) return 1
+    const flags = `--from ${from} --seeds ${seeds}${programs ? ' --programs' : ''}`
+    if (!given.json) console.log(`\nFresh worlds: pnpm swarm ${flags}`)
+    const usual = { schedule: undefined, long: false, record: false }
+    codes.push(await sweep({ ...given, ...usual, from, seeds, programs }))
   }
-  return 0
+  const code = Math.max(...codes)
+  if (!given.json) console.log(`\nThe gate has ${code === 0 ? 'passed' : 'failed'}.`)
+  return code
+}
+
+async function playCorpus(given: Arguments): Promise<number> {
+  const worlds = corpus()
+  if (!given.json) console.log(`The corpus: ${worlds.length} fixed worlds`)
+  const tally = await playAndTally(worlds, { ...given, countsAvailability: false })
+  const { played, failed, labels, digest, cpuMs } = tally
+  const gaps = failed.length === 0 ? findCorpusGaps(tally) : []
+  const summary = `${failed.length} of ${played.length} worlds failed; digest ${digest}`
+  if (given.json)
+    console.log(JSON.stringify({ worlds: played.length, labels, digest, failed, gaps }))
+  else console.log([...gaps, `${summary}; ${Math.round(cpuMs / 1_000)} s of processor`].join('\n'))
+  return Number(failed.length + gaps.length > 0)
 }

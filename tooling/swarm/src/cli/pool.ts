@@ -1,37 +1,32 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import type { ForcedOptions } from '../draw/draw-options.ts'
-import type { FromWorker, ToWorker } from './worker-messages.ts'
+import type { WorldSpec } from '../run/world-spec.ts'
+import type { FromWorker, Played } from './worker-messages.ts'
 
 export interface PoolOptions {
   readonly jobs: number
-  readonly from: number
-  readonly seeds: number
   readonly plant: string | undefined
-  readonly forced: ForcedOptions
-  /** Returns `false` to stop: no further seeds are started. */
-  readonly onResult: (result: Extract<FromWorker, { kind: 'played' }>) => boolean
+  /** Returns `false` to stop: no further worlds are started. */
+  readonly onResult: (result: Played) => boolean
 }
 
 const workerPath = fileURLToPath(new URL('./worker.ts', import.meta.url))
 /** Without the cache, each worker strips the types of the sources again. */
 const cache = fileURLToPath(new URL('../../../../node_modules/.cache/compiled', import.meta.url))
 
-/** Runs seeds in worker processes, one seed at a time in each. Rejects when a worker dies. */
-export async function playSeeds(options: PoolOptions): Promise<void> {
-  let next = options.from
+/** Runs worlds in worker processes, one at a time in each. Rejects when a worker dies. */
+export async function playWorlds(
+  worlds: readonly WorldSpec[],
+  options: PoolOptions,
+): Promise<void> {
+  const rest = worlds.values()
   let stopped = false
-  const end = options.from + options.seeds
   const playIn = (worker: ChildProcess): Promise<void> =>
     new Promise((resolve, reject) => {
       const give = (): void => {
-        if (stopped || next >= end) {
-          worker.disconnect()
-          return
-        }
-        const job: ToWorker = { seed: next, forced: options.forced }
-        next += 1
-        worker.send(job)
+        const next = stopped ? undefined : rest.next().value
+        if (next === undefined) worker.disconnect()
+        else worker.send(next)
       }
       worker.on('message', (message: FromWorker) => {
         if (message.kind === 'played' && !options.onResult(message)) stopped = true
@@ -43,7 +38,7 @@ export async function playSeeds(options: PoolOptions): Promise<void> {
         else reject(new Error(`a worker of the swarm ended with code ${code}`))
       })
     })
-  const workers = Array.from({ length: Math.min(options.jobs, options.seeds) }, () =>
+  const workers = Array.from({ length: Math.min(options.jobs, worlds.length) }, () =>
     fork(workerPath, options.plant === undefined ? [] : [options.plant], {
       execArgv: [
         '--conditions=@holdfast/source',

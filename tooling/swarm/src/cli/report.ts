@@ -40,9 +40,6 @@ const floorsOfCalls: Floors = {
 }
 /** In runs of at least this many seeds, each kind of fault must have happened. */
 const ALL_KINDS_FROM = 200
-/** Only a few worlds in a hundred have these, so their averages are mostly chance. Each must happen at all. */
-const rareKinds = ['demotions', 'blockedMoves', 'reclaimedAdopted', 'expiredEntries'] as const
-const RARE_KINDS_FROM = 500
 /** Minimum averages for worlds with programs, in runs of at least `ALL_KINDS_FROM` seeds. */
 const floorsOfPrograms: Floors = { forbiddenCalls: 0.1, repeatedTickets: 0.1, registrations: 1 }
 /** In runs of at least this many seeds with programs, most worlds must have used branches. */
@@ -65,8 +62,6 @@ export function findCoverageGaps(
   if (programs) return [...idle, ...belowFloors(counts, seeds, floorsOfPrograms)]
   const never = faultNames.filter((name) => (counts.faults[name] ?? 0) === 0)
   if (never.length > 0) idle.push(`faults that never happened: ${never.join(', ')}`)
-  const missing = seeds < RARE_KINDS_FROM ? [] : rareKinds.filter((name) => counts[name] === 0)
-  if (missing.length > 0) idle.push(`no ${missing.join(', ')} in ${seeds} worlds`)
   return [...idle, ...belowFloors(counts, seeds, floorsOfCalls)]
 }
 

@@ -1,60 +1,38 @@
-import { addCounts, createCounts } from '../world/counts.ts'
-import { type Arguments, forcedBy, forcedText } from './args.ts'
-import { playSeeds } from './pool.ts'
-import { createProgress } from './progress.ts'
+import { seedRange } from '../run/world-spec.ts'
+import { type Arguments, forcedBy } from './args.ts'
+import { describeRates, hasRisen, readRates, recordRates } from './rates.ts'
 import { findCoverageGaps, reportLines } from './report.ts'
-import type { FromWorker } from './worker-messages.ts'
+import { playAndTally } from './tally.ts'
 
-type Played = Extract<FromWorker, { kind: 'played' }>
-
-/** The run stops after this many failures. */
-const FAILURES_MAX = 10
-
-/** Runs many seeds. Returns 0 when none failed and the worlds did enough work. */
-export async function sweep(options: Arguments): Promise<number> {
-  const counts = createCounts()
-  const failures: Played[] = []
-  const progress = createProgress()
-  const startedAt = Date.now()
-  let played = 0
-  let cpuMs = 0
-  await playSeeds({
-    ...options,
-    plant: undefined,
-    forced: forcedBy(options),
-    onResult(result) {
-      played += 1
-      cpuMs += result.cpuMs
-      addCounts(counts, result.counts)
-      if (result.failure !== undefined) {
-        failures.push(result)
-        progress.end()
-        if (!options.json) showFailure(result, options)
-      }
-      const rate = (1_000 * played) / (Date.now() - startedAt)
-      progress.show(
-        `swarm: ${played} of ${options.seeds} seeds, ${rate.toFixed(1)} per second, ${failures.length} failed`,
-      )
-      return failures.length < FAILURES_MAX
-    },
-  })
-  progress.end()
-  const realMs = Date.now() - startedAt
-  const idleness = failures.length === 0 ? findCoverageGaps(counts, played, options) : []
-  if (options.json) {
-    console.log(JSON.stringify({ played, realMs, cpuMs, counts, failures, idleness }))
+/** Runs many seeds. Returns 0 when none failed, no rate has risen, and the worlds did enough work. */
+export async function sweep(given: Arguments): Promise<number> {
+  const { from, seeds, programs, json } = given
+  // Only the usual mix of worlds has recorded rates. Elsewhere each new failure counts.
+  const hasRates = given.schedule === undefined && !given.long
+  const worlds = seedRange(from, seeds, forcedBy(given))
+  const tally = await playAndTally(worlds, { ...given, countsAvailability: hasRates })
+  const { played, failed, labels, counts, digest } = tally
+  const clients = programs ? 'programs' : 'virtual'
+  const [seen, recorded] = [{ worlds: played.length, labels }, readRates()[clients]]
+  const risen = Object.keys(labels).filter((label) => hasRates && hasRisen(label, seen, recorded))
+  const idleness = failed.length === 0 ? findCoverageGaps(counts, played.length, given) : []
+  if (given.record && hasRates && failed.length === 0) recordRates(clients, seen)
+  if (json) {
+    const failing = played.filter(({ failures }) => failures.length > 0)
+    const failures = failing.map(({ spec, failures }) => ({ ...spec, failures }))
+    console.log(JSON.stringify({ ...seen, digest, counts, failures, risen, idleness }))
   } else {
-    const run = { realMs, cpuMs, programs: options.programs }
-    for (const line of reportLines(counts, played, run)) console.log(line)
-    for (const sentence of idleness) console.log(`too little work: ${sentence}`)
-    console.log(failures.length === 0 ? 'no violation' : `${failures.length} seeds failed`)
+    const lines = [
+      ...reportLines(counts, played.length, { ...tally, programs }),
+      ...(hasRates ? describeRates(seen, recorded) : Object.entries(labels).map(describeCount)),
+      ...idleness.map((sentence) => `too little work: ${sentence}`),
+      `${failed.length} of ${played.length} worlds failed; digest ${digest}`,
+    ]
+    console.log(lines.join('\n'))
   }
-  return failures.length === 0 && idleness.length === 0 ? 0 : 1
+  return Number(failed.length + risen.length + idleness.length > 0)
 }
 
-function showFailure({ seed, failure, world }: Played, options: Arguments): void {
-  if (failure === undefined) return
-  console.log(`seed ${seed} violates ${failure.checker}: ${failure.sentence}`)
-  for (const line of world) console.log(`  ${line}`)
-  console.log(`  replay: pnpm swarm --seed ${seed}${forcedText(options)} --trace\n`)
+function describeCount([label, count]: readonly [string, number]): string {
+  return `${label.padEnd(22)}${count} worlds`
 }

@@ -1,9 +1,9 @@
-/** A worker process. It runs the seeds that it receives, with a planted bug when it was started with one. */
+/** A worker process. It runs the worlds that it receives, with a planted bug when it was started with one. */
 import { plantBug } from '../plants/plant-bug.ts'
 import { findPlant } from '../plants/plants.ts'
 import { replaceSystem } from '../programs/replace-system.ts'
-import { showOptions } from './shown-options.ts'
-import type { FromWorker, ToWorker } from './worker-messages.ts'
+import type { WorldSpec } from '../run/world-spec.ts'
+import type { FromWorker } from './worker-messages.ts'
 
 replaceSystem()
 const plantName = process.argv[2]
@@ -16,13 +16,10 @@ function send(message: FromWorker): void {
   process.send?.(message)
 }
 
-process.on('message', async ({ seed, forced }: ToWorker) => {
+process.on('message', async (spec: WorldSpec) => {
   const before = process.cpuUsage()
-  const { options, counts, digest, failure } = await runSeed(seed, forced)
+  const { counts, digest, failures } = await runSeed(spec)
   const { user, system } = process.cpuUsage(before)
-  const summary = failure && { checker: failure.checker, sentence: failure.sentence }
-  const cpuMs = (user + system) / 1_000
-  const world = failure === undefined ? [] : showOptions(options)
-  send({ kind: 'played', seed, counts, digest, cpuMs, failure: summary, world })
+  send({ kind: 'played', spec, counts, digest, cpuMs: (user + system) / 1_000, failures })
 })
 send({ kind: 'ready' })

@@ -11,6 +11,7 @@ import type {
 import type { Belief, PurgeScope } from '../base/facts.ts'
 import type { Hooks } from '../checkers/checker.ts'
 import type { IsExempt } from '../checkers/exemptions.ts'
+import type { Report } from '../checkers/failures.ts'
 import type { Connection, ConnectionEvents } from './connection.ts'
 
 type Call<Kind> = Extract<SessionCall, { readonly kind: Kind }>
@@ -85,6 +86,9 @@ export interface ClientSetup {
   /** True when a session that can fail over must keep its locks through all faults of the world. */
   readonly keepsLocks: boolean
   readonly isExempt: IsExempt
+  readonly report: Report
+  /** True from the start of a fault until the cluster has recovered from it. */
+  readonly isInFault: () => boolean
   /** With tunnels: how late each side may notice that its connection has ended. */
   readonly tunnelMs?: Millis | undefined
   /** The longest delay in one direction between the client and a node. */

@@ -14,7 +14,6 @@ import type { Belief, SessionLease, WriteFact } from '../base/facts.ts'
 import { pathKey } from '../base/path-key.ts'
 import { intersection } from '../base/ranges.ts'
 import type { Hooks } from '../checkers/checker.ts'
-import type { IsExempt } from '../checkers/exemptions.ts'
 import {
   conversionWrites,
   mayWriteValue,
@@ -34,17 +33,20 @@ import type {
 import { ExpectedOrphans } from './expected-orphans.ts'
 
 export interface LockTableSetup {
-  readonly isExempt: IsExempt
   readonly client: string
   /** Reports the client's beliefs to the checkers. */
   readonly tell: Hooks
   readonly now: () => Instant
+  /** True while a fault may delay the messages between nodes. */
+  readonly isInFault: () => boolean
 }
 
 export class ClientLockTable {
   readonly locks = new Map<number, ClientLock>()
   readonly orphans: ExpectedOrphans
   readonly #setup: LockTableSetup
+  /** The resources of persistent requests that were sent again in a failover, while the first copy may be late. */
+  readonly #repeated: string[] = []
   /** As in the client library, lock ids and call ids come from one counter. */
   readonly numbers = { last: 0 }
 
@@ -283,16 +285,14 @@ export class ClientLockTable {
    * may have succeeded without the client's knowledge.
    */
   moved(): void {
-    const { tell, now, isExempt } = this.#setup
+    const { tell, now, isInFault } = this.#setup
     for (const lock of this.locks.values()) {
       if (lock.granted === undefined) this.endWait(lock)
       else tell.onReclaim(lock.belief, lock.granted)
       if (lock.pending?.kind === 'adopt') tell.onAdopting(lock.belief, 'unheard')
       if (lock.belief.mode !== undefined) tell.onMoved({ at: now(), belief: lock.belief })
-      const isPersistentRequest = lock.pending?.kind === 'request' && lock.persistent === true
-      if (!isExempt('late-request-orphans', { isPersistentRequest })) continue
-      const belief = { ...lock.belief, mode: undefined }
-      tell.onOrphan({ at: now(), belief, former: belief, certain: false, incarnation: '' })
+      if (lock.pending?.kind === 'request' && lock.persistent === true && isInFault())
+        this.#repeated.push(lock.belief.resource)
     }
   }
 
@@ -330,6 +330,7 @@ export class ClientLockTable {
       }
     }
     this.locks.clear()
+    for (const resource of this.#repeated.splice(0)) tell.onLateRequest(resource)
   }
 
   /**

@@ -244,11 +244,12 @@ export class VirtualSession {
   }
 
   #assertMayLose({ reason, detail = '' }: LockEnd): void {
-    const { name, keepsLocks, outliveMs, isExempt } = this.#setup
+    const { name, keepsLocks, outliveMs, isExempt, report } = this.#setup
     if (!keepsLocks || outliveMs === undefined) return
     if (reason === 'asked' || reason === 'lockspace-left') return
     if (isExempt('other-attributes', { detail })) return
-    throw new Violation('locks-stay', `${name} has lost a lock: ${reason} ${detail}`)
+    const sentence = `${name} has lost a lock: ${reason} ${detail}`
+    report({ kind: 'lost-lock', checker: 'locks-stay', sentence })
   }
 
   #execute(output: SessionOutput): void {

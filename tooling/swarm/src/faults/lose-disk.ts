@@ -38,19 +38,21 @@ function votersWithLog({ nodes }: World, view: View, victim: WorldNode): readonl
   return (view.formerVoters ?? []).filter(({ epoch }) => epoch >= Math.max(...epochs))
 }
 
-/** The leader polls the next voters before it drops a vote. Only a late packet can answer for a lost disk. */
-export function mayLeave(world: World, leaver: WorldNode): boolean {
+/**
+ * True if a leave has left the voters without a quorum of intact disks, in a world with late packets. The leader
+ * polls the next voters before it drops a vote, so only a late packet can have answered for a lost disk.
+ */
+export function hasLeaveEndedQuorum(world: World): boolean {
   const hasHad = (...names: readonly FaultName[]): boolean =>
     names.some((name) => (world.counts.faults[name] ?? 0) > 0)
-  const lacksQuorum = (view: View): boolean => {
-    const voters = view.voters.filter(({ node }) => node !== leaver.name)
-    return voters.length > 0 && !hasQuorumWithout(world, { ...view, voters }, leaver)
-  }
   const view = world.newestView()
-  return !world.isExempt('leave-spared', {
-    needsLostDisk: hasHad('lost-disk', 'replace') && view !== undefined && lacksQuorum(view),
-    hasLatePackets: hasHad('stray-datagrams', 'late-packets'),
-  })
+  return (
+    hasHad('lost-disk', 'replace') &&
+    hasHad('leave', 'retire') &&
+    hasHad('stray-datagrams', 'late-packets') &&
+    view !== undefined &&
+    !hasQuorumWithout(world, view)
+  )
 }
 
 /** True from the request to leave, which a view reflects only later. */
@@ -94,7 +96,7 @@ export function* knownViews(world: World): Generator<View> {
   }
 }
 
-function hasQuorumWithout(world: World, view: Voters, victim: WorldNode): boolean {
+function hasQuorumWithout(world: World, view: Voters, victim?: WorldNode): boolean {
   const sound = new Set<string>()
   for (const node of world.nodes) {
     const record = node.disk.record as RecordShape | undefined

@@ -2,7 +2,7 @@
 
 import { votersShrink } from './admin-commands.ts'
 import type { Fault } from './fault.ts'
-import { mayLeave, mayLoseDisk } from './lose-disk.ts'
+import { mayLoseDisk } from './lose-disk.ts'
 
 /** The process of a node dies soon after each start, and a supervisor starts it again each time. */
 export const crashLoop: Fault = (world, random) => {
@@ -28,7 +28,6 @@ export const retire: Fault = (world, random) => {
   const running = world.nodes.filter((node) => node.state === 'running')
   if (running.length < 2) return undefined
   const leaver = random.pick(running)
-  if (!mayLeave(world, leaver)) return undefined
   leaver.give({ kind: 'leave', permanent: true })
   votersShrink(world)
   return () => undefined

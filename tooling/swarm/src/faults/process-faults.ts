@@ -7,7 +7,7 @@ import type { World } from '../world/world.ts'
 import { restartGracefully } from './absences.ts'
 import { wakeUp } from './clock-faults.ts'
 import type { Fault } from './fault.ts'
-import { couldBootstrapAgain, mayLeave, mayLoseDisk } from './lose-disk.ts'
+import { couldBootstrapAgain, mayLoseDisk } from './lose-disk.ts'
 
 function pickRunning(world: World, random: Random): WorldNode | undefined {
   const running = world.nodes.filter((node) => node.state === 'running')
@@ -75,7 +75,6 @@ export const leave: Fault = (world, random) => {
   const running = world.nodes.filter((node) => node.state === 'running')
   if (running.length < 2) return undefined
   const leaver = random.pick(running)
-  if (!mayLeave(world, leaver)) return undefined
   restartGracefully(world, leaver)
   return () => undefined
 }

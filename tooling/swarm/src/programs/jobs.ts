@@ -6,7 +6,6 @@ import {
   type Lock,
   LockDeniedError,
   LockInDoubtError,
-  LockLostError,
   type LockMode,
   type Lockspace,
   LockTimeoutError,
@@ -109,17 +108,12 @@ export async function holding(
   entry: Entry<Lock>,
   work: () => Promise<unknown>,
 ): Promise<void> {
-  const { checker, process } = context
+  const { checker } = context
   try {
     await work()
   } finally {
     checker.leave(entry)
-    const { totalStalledMs } = process
-    await unlock(context, entry).catch((error: unknown) => {
-      const stalledMs = process.totalStalledMs - totalStalledMs
-      const facts = { hasThread: process.hasThread, stalledMs, promiseMs: checker.promiseMs }
-      if (!LockLostError.is(error) || !checker.isExempt('unlock-unread', facts)) throw error
-    })
+    await unlock(context, entry)
   }
 }
 

@@ -7,7 +7,6 @@ import {
 } from '@holdfast/node/internal/embed'
 import type { NodeInput } from '@holdfast/node/internal/machine'
 import type { Random } from '@holdfast/primitives/internal'
-import { Violation } from '../checkers/checker.ts'
 import { exitProcess } from '../faults/store-faults.ts'
 import type { World } from '../world/world.ts'
 import { atExit, type ReplicaThread } from './replica-process.ts'
@@ -77,7 +76,11 @@ function createDispatcher(
         event.detail?.includes('not failed over to its own node') &&
         !world.options.locksMax
       )
-        throw new Violation('programs', `${thread.program}: ${event.detail}`)
+        world.report({
+          kind: 'lost-lock',
+          checker: 'programs',
+          sentence: `${thread.program}: ${event.detail}`,
+        })
       thread.after(0, () => dispatcher.deliver(own, [sockets.withAddresses(event)]))
     }).session
   const dispatcher = createSessionDispatcher((given) => {

@@ -65,8 +65,10 @@ export class Process {
   main: Process = this
   /** The longest session timeout that the program's options allow. */
   timeoutMs: Millis
-  /** True if the program has given `mayBlockMs`. */
-  limitsBlocks = false
+  /** The program's option of that name. */
+  mayBlockMs: Millis = Infinity
+  /** True if its last stall was more than a block of its event loop. */
+  wasPaused = false
   /** True when the program has called `close`. */
   isClosed = false
   /** Until when that call must leave the locks of running work alone. */

@@ -137,6 +137,14 @@ export class ProgramChecker {
     simulation.trace.add(simulation.now, program, what, detail)
   }
 
+  /** A block beyond the program's own limit costs its locks, as a pause of its whole process does. */
+  noteStall(process: Process, how: 'block' | 'pause', forMs: number): void {
+    const { program, mayBlockMs } = process
+    this.note(program, `stands still in a ${how}`, forMs)
+    process.wasPaused = how === 'pause' || forMs > mayBlockMs
+    this.faults.add({ kind: process.wasPaused ? 'outage' : 'block', program }, forMs)
+  }
+
   /** Call this as the first step of a callback. */
   enterCallback(entry: Entry): void {
     const { process, key, lock } = entry
@@ -180,9 +188,7 @@ export class ProgramChecker {
     this.note(program, `lost ${key}`, String(error))
     if (this.#isLostWithRight(program, error) || this.#isRevoked(program, error)) return
     const timeoutMs = Math.min(process.timeoutMs, grantedTimeoutMs(this.#world))
-    const isSpared =
-      this.faults.hadOnlyBlocks(program) && !this.access.wasJustRemoved(program, this.now)
-    const exceedsTolerance = !isSpared && this.#exceeds(process, timeoutMs)
+    const exceedsTolerance = this.#exceeds(process, timeoutMs)
     if (this.isExempt('lock-lost-in-faults', { isBackedUp, exceedsTolerance })) return
     // The loss of one session ends all locks of its program.
     const grants = isBackedUp || timeoutMs === 0 ? [] : [...observed.unregisteredGrants.values()]
@@ -193,8 +199,20 @@ export class ProgramChecker {
       exceedsStallTolerance: this.#exceeds(process, 0),
     }
     if (this.isExempt('granted-unregistered', unregistered)) return
-    const faults = this.faults.describe(program)
-    throw new Violation('programs', `${program} lost ${key} after ${faults}: ${error}`)
+    this.#reportLoss(program, `lost ${key}`, error)
+  }
+
+  #reportLoss(program: string, what: string, error: unknown, since = this.now): void {
+    const { faults } = this
+    const sentence = `${program} ${what} after ${faults.describe(program, since)}: ${error}`
+    const finding = { checker: 'programs', sentence }
+    if (LockLostError.is(error)) {
+      const known = faults.hadBlockInOutage(program, since) ? 'lock-lost-in-block' : undefined
+      this.#world.report({ ...finding, kind: 'lost-lock', known })
+    } else {
+      const known = faults.hadBlock(program, since) ? 'call-failed-in-block' : undefined
+      this.#world.report({ ...finding, kind: 'failed-call', known })
+    }
   }
 
   #exceeds({ program, host }: Process, timeoutMs: number, since = this.now): boolean {
@@ -329,7 +347,7 @@ export class ProgramChecker {
     this.#confirmed.set(key, Math.max(number, this.#confirmed.get(key) ?? 0))
   }
 
-  /** A program has lost a lock or a session. Throws unless the log of faults explains that. */
+  /** A program has lost a lock or a session. That is a failure, unless the log of faults explains it. */
   assertExcused(process: Process, what: string, error: unknown, call: FailedCall = {}): void {
     const { program, isClosed } = process
     this.note(program, what, String(error))
@@ -341,14 +359,12 @@ export class ProgramChecker {
     }
     // The loss of a lock was judged when its signal aborted.
     if (this.#judged.has(LockLostError.find(error) ?? {})) return
-    if (this.#isExplained(process, error, call)) return
-    const faults = this.faults.describe(program, call.since)
-    throw new Violation('programs', `${program} ${what} after ${faults}: ${error}`)
+    if (!this.#isExplained(process, error, call)) this.#reportLoss(program, what, error, call.since)
   }
 
   #isExplained(process: Process, error: unknown, call: FailedCall): boolean {
     const { since = this.now, needsEachNode = false } = call
-    const { program, hasJustWoken, observed } = process
+    const { program, hasJustWoken, wasPaused, observed } = process
     // A session without locks has no extension, so its calls do not get the session timeout.
     const exceedsStallTolerance = this.#exceeds(process, 0, since)
     const hadFailure = needsEachNode && this.faults.hadFailure(program, since, this.now)
@@ -359,7 +375,7 @@ export class ProgramChecker {
       this.isExempt('call-failed-in-faults', { exceedsStallTolerance }) ||
       this.isExempt('needed-each-node', { hadFailure }) ||
       this.isExempt('only-node-away', { triedAddresses: addressesIn(error) }) ||
-      this.isExempt('stalled-while-opening', { hasJustWoken, isOpening })
+      this.isExempt('paused-while-opening', { wasJustPaused: hasJustWoken && wasPaused, isOpening })
     )
   }
 }

@@ -3,6 +3,7 @@
  */
 import { type Cluster, type ClusterOptions, type ConnectOptions, connect } from '@holdfast/client'
 import { TUNING } from '@holdfast/client/internal'
+import type { Millis } from '@holdfast/primitives'
 import type { Random } from '@holdfast/primitives/internal'
 import { Violation } from '../checkers/checker.ts'
 import { busyJobs, openingJobs } from './busy-jobs.ts'
@@ -32,6 +33,8 @@ export interface ProgramSetup {
   /** It runs these whichever of `jobs` it draws. */
   readonly alwaysJobs: readonly Job[]
   readonly fate: Fate
+  /** If its fate is to stand still, it does so in synchronous steps of this length, with a few ms between them. */
+  readonly stepMs: Millis | undefined
   readonly detectDeadlocks: boolean
   readonly checker: ProgramChecker
   readonly random: Random
@@ -117,18 +120,14 @@ export class Program {
   }
 
   async #stallRepeatedly(process: Process): Promise<void> {
-    const { checker, random } = this.#setup
+    const { checker, random, stepMs } = this.#setup
     for (;;) {
-      await delay(random.below(8_000), 0, { ref: false })
+      const restMs = stepMs === undefined ? random.below(8_000) : 1 + random.below(10)
+      await delay(restMs, 0, { ref: false })
       if (this.#isEnding || process.isClosed) return
-      const forMs = random.below(
-        random.pick([300, 3_000, 6_000, checker.mayPause ? 20_000 : 6_000]),
-      )
-      checker.note(process.program, 'stands still', forMs)
-      // Its thread keeps the locks of a program that only blocks, unless the program has set a limit.
-      const isPause = checker.mayPause && random.chance(1, 3)
-      const isBlock = !isPause && process.hasThread && !process.limitsBlocks
-      checker.faults.add({ kind: 'outage', program: process.program, isBlock }, forMs)
+      const forMs = stepMs ?? random.below(random.pick([300, 3_000, 6_000, 20_000]))
+      const isPause = stepMs === undefined && checker.mayPause && random.chance(1, 3)
+      checker.noteStall(process, isPause ? 'pause' : 'block', forMs)
       process.stall(forMs, random.chance(1, 2))
       if (isPause && process.hasThread) process.thread.stall(forMs, true)
     }

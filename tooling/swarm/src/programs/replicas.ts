@@ -15,7 +15,7 @@ import { withReplicas } from '../schedules/programs/replicas.ts'
 import type { World } from '../world/world.ts'
 import { holding, type Job, take } from './jobs.ts'
 import { createNodeInThread } from './node-in-thread.ts'
-import type { Clock } from './process.ts'
+import { type Clock, currentProcess } from './process.ts'
 import type { ProgramSetup } from './program.ts'
 import { type NodeWorker, OsProcess, ReplicaThread } from './replica-process.ts'
 import type { Sockets } from './sockets.ts'
@@ -79,7 +79,6 @@ class Replica {
   readonly #faultsUntil: Instant
   #main: ReplicaThread | undefined
   #worker: NodeWorker | undefined
-  #mayBlockMs = Number.POSITIVE_INFINITY
   #failedStarts = 0
   /** Set while the node is down because of this replica. */
   #endFault: (() => void) | undefined
@@ -119,7 +118,7 @@ class Replica {
   readonly connect = async (options: ConnectOptions): Promise<Cluster> => {
     const { clocks } = clocksOf(this.#world, this.#node)
     const mayBlockMs = this.#random.pick([this.isBusy ? Infinity : 0, 7_000, 7_000])
-    this.#mayBlockMs = mayBlockMs
+    currentProcess().mayBlockMs = mayBlockMs
     const connect = { ...options, mayBlockMs, clock: createGuardedClock(clocks, clocks.wall) }
     const lazy = this.#random.chance(1, 2)
     const given = { store: lazy ? () => STORE : STORE, lazy, connect, onEvent: () => undefined }
@@ -170,9 +169,7 @@ class Replica {
       const forMs = random.below(Math.ceil(random.pick([1, 2, 5]) * checker.promiseMs))
       const others = replicasOf.get(this.#world)?.filter((one) => one !== this) ?? []
       if (others.length > 0 && random.chance(2, 3)) random.pick(others).#endWithin(forMs / 2)
-      // With long leases a block may exceed the program's own limit, and then costs its locks like a pause.
-      const isBlock = forMs <= this.#mayBlockMs
-      checker.faults.add({ kind: 'outage', program: process.program, isBlock }, forMs)
+      checker.noteStall(process, 'block', forMs)
       process.stall(forMs, random.chance(1, 2))
       await delay(1)
     })

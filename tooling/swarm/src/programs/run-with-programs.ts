@@ -6,41 +6,21 @@
 import { setImmediate as settle } from 'node:timers/promises'
 import type { Cluster } from '@holdfast/client'
 import type { Instant } from '@holdfast/primitives'
-import type { Random } from '@holdfast/primitives/internal'
 import { Violation } from '../checkers/checker.ts'
 import { runFaults } from '../schedules/run-faults.ts'
 import { leftInTables, missingRecovery, missingView } from '../world/conditions.ts'
-import { drawClientTimeout } from '../world/timeouts.ts'
+import { type Goal, stepsTo } from '../world/within.ts'
 import type { World } from '../world/world.ts'
-import { cacheUser } from './cache-job.ts'
 import { stepClocks } from './clock-steps.ts'
-import {
-  addProxy,
-  banSessions,
-  cutConnections,
-  cutsOfJobs,
-  disconnectPrograms,
-} from './connection-faults.ts'
-import { connectEmbedded } from './embedded.ts'
+import { addProxy, banSessions, cutConnections, disconnectPrograms } from './connection-faults.ts'
+import { createPrograms, membersOf } from './create-programs.ts'
 import { guardNodes } from './guarded-nodes.ts'
-import { crowdSemaphore, type Job, jobs, overstayer } from './jobs.ts'
-import { lateCallbacks } from './late-callbacks.ts'
-import { leader } from './leader-job.ts'
-import { convertThenRelease, pruner } from './overlapping-jobs.ts'
-import { createPersistentJob } from './persistent-jobs.ts'
 import { type Clock, Process } from './process.ts'
-import { connectTo, type Fate, Program, type ProgramSetup } from './program.ts'
+import { connectTo } from './program.ts'
 import { ProgramChecker } from './program-checker.ts'
-import { cached, orphanAdopter, rareJobs } from './rare-jobs.ts'
 import { loadConnectionThread } from './replace-system.ts'
-import { withOwnNode } from './replicas.ts'
-import { createBacklogJob, reservationJobs } from './reservation-jobs.ts'
-import { teamMember } from './rights-jobs.ts'
 import { Sockets } from './sockets.ts'
-import { detectsDeadlocks } from './task-cycles.ts'
-import { createNester } from './task-jobs.ts'
 import { createThinPrograms, type Runner } from './thin-programs.ts'
-import { ticketJobs } from './ticket-jobs.ts'
 import { findKeepingTimer, useSystem } from './virtual-system.ts'
 
 const POLL_MS = 100
@@ -85,7 +65,8 @@ export async function runWithPrograms(world: World): Promise<void> {
   endFaults()
   for (const node of world.nodes) node.start()
   world.reconnectPeers()
-  await loop.until('all nodes, healed', options.boundMs, () => missingView(world, world.nodes))
+  const missing = (): string | undefined => missingView(world, world.nodes)
+  await loop.reach({ checker: 'service-returns', boundMs: options.boundMs, missing })
   await disconnectPrograms(world, sockets, (ms) => loop.run(simulation.now + ms))
 
   for (const program of programs) program.end()
@@ -122,134 +103,6 @@ async function assertOrphans(
   }
   if (missing.size === 0) return
   throw new Violation('programs', `the orphans ${[...missing]} or their programs are unknown`)
-}
-
-function membersOf({ options }: World): readonly string[] {
-  return options.nodes.filter(({ witness }) => !witness).map(({ name }) => name)
-}
-
-/** Some programs know one node, and ask it for the others. Some share a machine with one node, or with all. */
-function createPrograms(
-  checker: ProgramChecker,
-  world: World,
-  sockets: Sockets,
-  clock: Clock,
-): readonly Program[] {
-  const members = membersOf(world)
-  const all = members.map(sockets.addressOf)
-  const shared = world.simulation.random('programs')
-  const { mayLose, crashesAlone, sessions, hasAccessFile, nestsCalls = false } = world.options
-  const menu = nestsCalls ? [createNester(checker)] : drawJobs(world, shared)
-  const detects = (name: string): boolean => nestsCalls && detectsDeadlocks(name)
-  const fates: Fate[] = ['finishes', 'finishes', 'finishes', 'closes', 'closes-in-move', 'killed']
-  const mayCut = cutsOfJobs(world, sockets)
-  // A program that stalls for long loses its locks.
-  if (mayLose === undefined) fates.push('stands-still')
-  const habits = world.simulation.random('habits')
-  const habit = habits.pick(['none', 'threads', 'embedded'])
-  const haste = world.simulation.random('haste')
-  const busyShare = haste.pick([0, 0, 0, 0, 1, 2])
-  const asLeader = world.options.hasLeaders ? { jobs: [leader], alwaysJobs: [], isBusy: false } : {}
-  const setups = Array.from({ length: 2 + shared.below(5) }, (_, at): ProgramSetup => {
-    const name = `p${at + 1}`
-    const random = world.simulation.random(name)
-    checker.access.addUser(name)
-    const addresses = random.chance(1, 4) ? [random.pick(all)] : all
-    const isNear = crashesAlone === 'near' || sessions === 'near' || random.chance(1, 4)
-    const neighbours = isNear ? random.pick([[random.pick(members)], members]) : []
-    const usual: ProgramSetup = {
-      name,
-      jobs: menu,
-      alwaysJobs: alwaysJobsOf(at, menu),
-      detectDeadlocks: detects(name),
-      fate: random.pick(fates),
-      leavesOrphan: mayLose === 'nothing' && at === 0,
-      // Busy programs take most of a world's CPU time, so most worlds have just one.
-      isBusy: at === 1 || haste.chance(busyShare, 3),
-      checker,
-      random,
-      start: () => new Process(name, neighbours, clock),
-      connect: (options) => connectTo(addresses, options),
-      kill: sockets.kill,
-      mayCut,
-      ...asLeader,
-    }
-    const setup = withOwnTimeout(usual, world)
-    // A node without a thread opens no branches.
-    if (habit === 'none' || at === 1 || habits.chance(1, 3)) return setup
-    if (habit === 'threads') return withThread(setup, world, habits)
-    // An embedded program loses its locks with its node, and is no user.
-    if (mayLose !== undefined || hasAccessFile) return setup
-    const node = world.simulation.node(habits.pick(members))
-    return {
-      ...setup,
-      fate: habits.pick(['finishes', 'closes']),
-      start: () => new Process(name, [], clock, node),
-      connect: (options) => connectEmbedded(world, node, options),
-    }
-  })
-  // Beside other clients, a node's exit would be waited out.
-  const areAllReplicas = world.options.schedule === 'busy-replicas' && world.options.seed % 3 > 0
-  return setups
-    .slice(0, areAllReplicas ? world.nodes.length : undefined)
-    .map((setup, at) => new Program(withOwnNode(setup, at, world, { clock, sockets })))
-}
-
-/** Every other program uses semaphores, unless the world is about a single job. */
-function alwaysJobsOf(at: number, menu: readonly Job[]): readonly Job[] {
-  return at % 2 === 0 && menu.length > 1 ? [crowdSemaphore] : []
-}
-
-function drawJobs({ simulation, options }: World, random: Random): readonly Job[] {
-  const rare = [...rareJobs, orphanAdopter]
-  const usual = random.chance(1, 3) ? [rare, rare, jobs].map((some) => random.pick(some)) : jobs
-  const menu = random.chance(1, 3)
-    ? [...usual.slice(0, 2), convertThenRelease, convertThenRelease, pruner]
-    : usual
-  const persistent = createPersistentJob()
-  if (options.reservations && options.schedule?.endsWith('-alone')) {
-    const backlog = createBacklogJob()
-    return reservationJobs.flatMap((job) => [job, backlog, backlog]).concat(persistent)
-  }
-  if (options.reservations)
-    return [...reservationJobs, ...reservationJobs, ...ticketJobs, persistent, persistent]
-  if (options.hasAccessFile) return jobs.flatMap((job) => [job, teamMember, teamMember])
-  if (options.schedule === 'cached-locks') return [cached]
-  if (options.schedule === 'locked-caches') return [cacheUser]
-  if (options.schedule === 'late-callbacks') return [lateCallbacks]
-  if (options.limitsHolds) return jobs.flatMap((job) => [job, overstayer])
-  return options.handsOver || simulation.random('tickets').chance(1, 6) ? ticketJobs : menu
-}
-
-/** The program blocks its event loop, and may limit that. */
-function withThread(setup: ProgramSetup, { options }: World, random: Random): ProgramSetup {
-  // A program that blocks for longer than it has announced loses its locks.
-  const mayBlockMs = random.pick([options.mayLose === undefined ? 4_000 : 60_000, 60_000])
-  // A stall would add to the script's outage.
-  const blocks = random.chance(2, 3) && options.needsFullTimeout !== true
-  const fate = blocks ? 'stands-still' : setup.fate
-  if (random.chance(2, 3)) return { ...setup, fate }
-  return {
-    ...setup,
-    fate,
-    start: () => Object.assign(withTimeoutOf(setup.start(), mayBlockMs), { limitsBlocks: true }),
-    connect: (given) => setup.connect({ ...given, mayBlockMs }),
-  }
-}
-
-function withOwnTimeout(setup: ProgramSetup, { options, simulation }: World): ProgramSetup {
-  const sessionTimeoutMs = drawClientTimeout(options, simulation.random(`timeout of ${setup.name}`))
-  if (sessionTimeoutMs === (options.timeoutMs ?? 0)) return setup
-  return {
-    ...setup,
-    start: () => withTimeoutOf(setup.start(), sessionTimeoutMs),
-    connect: (given) => setup.connect({ ...given, limits: { sessionTimeoutMs } }),
-  }
-}
-
-function withTimeoutOf(process: Process, timeoutMs: number): Process {
-  process.timeoutMs = Math.min(process.timeoutMs, timeoutMs)
-  return process
 }
 
 function leftOfPrograms(world: World): string | undefined {
@@ -309,14 +162,15 @@ class Loop implements AsyncDisposable {
 
   /** Lets time pass until nothing is missing. */
   async until(what: string, boundMs: number, missing: () => string | undefined): Promise<void> {
-    const { simulation } = this.#world
-    const end = simulation.now + boundMs
-    while (missing() !== undefined) {
-      if (simulation.now >= end) {
-        throw new Violation('programs', `${what}: ${missing()} after ${boundMs} ms`)
-      }
-      await this.run(simulation.now + POLL_MS)
+    const lacking = (): string | undefined => {
+      const one = missing()
+      return one && `${what}: ${one}`
     }
+    await this.reach({ checker: 'programs', boundMs, missing: lacking })
+  }
+
+  async reach(goal: Goal): Promise<void> {
+    for (const until of stepsTo(this.#world, goal, POLL_MS)) await this.run(until)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -72,6 +72,15 @@ const WITH_REPLICAS = [
 /** These share the turns of random faults. */
 const WITH_TASKS = [undefined, undefined, undefined, 'tasks-in-faults', 'tasks-in-restarts']
 
+/** All scripts that a seed with programs may draw. */
+export const sharedScripts: readonly string[] = [
+  ...SCRIPTS,
+  ...WITH_TICKETS,
+  ...WITH_OUTAGES,
+  ...WITH_REPLICAS,
+  ...WITH_TASKS,
+].filter((name) => name !== undefined)
+
 export function scriptForPrograms(seed: number): string | undefined {
   const script = SCRIPTS[seed % SCRIPTS.length]
   if (script === undefined) return WITH_TASKS[Math.floor(seed / SCRIPTS.length) % WITH_TASKS.length]

@@ -2,7 +2,6 @@
 import type { HeldReport } from '@holdfast/lock-engine/internal'
 import type { ResourceName } from '@holdfast/session/internal'
 import { pathKey } from '../base/path-key.ts'
-import { Violation } from '../checkers/checker.ts'
 import type { Workload } from '../client/behaviours/workload.ts'
 import type { AdoptOptions, Client, ClientLock } from '../client/contract.ts'
 import { isWitness } from '../world/conditions.ts'
@@ -18,12 +17,11 @@ export function adoptOrphans(world: World): () => void {
   if (node === undefined) return () => undefined
   const adopter = new Adopter(world)
   const client = world.visit(node, 'adopter', adopter)
-  within(
-    world,
-    world.options.boundMs,
-    () => (client.trusted ? undefined : node.name),
-    (name) => new Violation('service-returns', `no session was opened at ${name} after all healed`),
-  )
+  within(world, {
+    checker: 'service-returns',
+    boundMs: world.options.boundMs,
+    missing: () => (client.trusted ? undefined : `${node.name} has opened no session`),
+  })
   return () => {
     adopter.stop()
     client.close()

@@ -4,7 +4,6 @@
  * faults have stopped.
  */
 
-import { Violation } from '../checkers/checker.ts'
 import { breakTheRest, type Core, chooseCore } from '../faults/healthy-core.ts'
 import { runFaults } from '../schedules/run-faults.ts'
 import {
@@ -53,17 +52,17 @@ function expectView(world: World, core: Core, who: string): void {
   const { boundMs } = world.options
   const end = world.simulation.now + boundMs
   let busy = core.nodes
-  const missing = (): string | undefined =>
-    missingView(world, core.nodes, core.withHungDisk) ?? missingRecovery(core.nodes)
+  const missing = (): string | undefined => {
+    const what = missingView(world, core.nodes, core.withHungDisk) ?? missingRecovery(core.nodes)
+    return what && `${who}: ${what}`
+  }
   const missingUnlessBusy = (): string | undefined => {
     busy = busy.filter(({ machine }) => machine?.recovery.isBusy())
     const wasBusyThroughout = world.simulation.now >= end && busy.length > 0
     return world.isExempt('backlog-of-views', { wasBusyThroughout }) ? undefined : missing()
   }
-  const toError = (what: string): Error =>
-    new Violation('service-returns', `${who}: ${what} after ${boundMs} ms`)
-  within(world, boundMs, missingUnlessBusy, toError)
-  within(world, boundMs, missing, toError)
+  within(world, { checker: 'service-returns', boundMs, missing: missingUnlessBusy })
+  within(world, { checker: 'service-returns', boundMs, missing })
 }
 
 /** Stops all new requests and unlocks all locks, until the tables are empty. */
@@ -71,25 +70,10 @@ function emptyTables(world: World): void {
   const { workingClients, options } = world
   for (const { workload } of workingClients) workload.settle()
   const endAdoptions = adoptOrphans(world)
-  const emptyBoundMs = options.boundMs + 4 * options.workload.holdMs
-  within(
-    world,
-    emptyBoundMs,
-    () => missingCompletion(world),
-    (what) => new Violation('no-lost-waiter', `${what}, and nobody holds anything any more`),
-  )
+  const boundMs = options.boundMs + 4 * options.workload.holdMs
+  within(world, { checker: 'no-lost-waiter', boundMs, missing: () => missingCompletion(world) })
   world.closeSessions()
-  within(
-    world,
-    emptyBoundMs,
-    () => leftBehind(world.nodes),
-    (what) => new Violation('no-lock-left', `${what}, and an adopter was there to adopt it`),
-  )
+  within(world, { checker: 'no-lock-left', boundMs, missing: () => leftBehind(world.nodes) })
   endAdoptions()
-  within(
-    world,
-    emptyBoundMs,
-    () => leftInTables(world.nodes),
-    (what) => new Violation('no-lock-left', `${what}, and all sessions were closed`),
-  )
+  within(world, { checker: 'no-lock-left', boundMs, missing: () => leftInTables(world.nodes) })
 }

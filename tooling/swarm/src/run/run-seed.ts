@@ -1,50 +1,56 @@
 import { Violation } from '../checkers/checker.ts'
+import type { Failure, Finding } from '../checkers/failures.ts'
 import { drawOptions, type ForcedOptions } from '../draw/draw-options.ts'
 import { withSlew } from '../draw/draw-slew.ts'
 import { withDrawnTimeout } from '../draw/draw-timeout.ts'
+import { hasLeaveEndedQuorum } from '../faults/lose-disk.ts'
 import { withPrograms } from '../programs/with-programs.ts'
 import { findSchedule } from '../schedules/schedules.ts'
 import type { WorkCounts } from '../world/counts.ts'
 import type { SwarmOptions } from '../world/options.ts'
 import { createWorld, type World } from '../world/world.ts'
-import { describeTrace } from './describe-trace.ts'
 import { runPhases } from './phases.ts'
-
-export interface Failure {
-  readonly checker: string
-  readonly sentence: string
-  /** The time of the violation, in virtual ms. */
-  readonly at: number
-  readonly trace: readonly string[]
-}
+import { findSavedWorld } from './saved-worlds.ts'
+import type { WorldSpec } from './world-spec.ts'
 
 export interface SeedResult {
-  readonly seed: number
   readonly options: SwarmOptions
   readonly counts: WorkCounts
   readonly digest: string
-  readonly failure: Failure | undefined
+  readonly failures: readonly Failure[]
 }
 
-export interface RunOptions extends ForcedOptions {
-  /** How many of the last events of a failing run are kept. Default 0. */
+export interface RunOptions extends WorldSpec {
+  /** How many of the last events before a failure are kept. Default 0. */
   readonly traceEntriesMax?: number
-  /** Changes the drawn options, to shrink a failing world. */
+  /** Changes the options, to shrink a failing world. */
   readonly change?: (options: SwarmOptions) => SwarmOptions
 }
 
 /** Runs one world from start to end. Never rejects for anything that happens in the world. */
-export async function runSeed(seed: number, given: RunOptions = {}): Promise<SeedResult> {
-  const drawn = withSlew(prepare(drawOptions(seed, given)), given.programs === true)
-  const populated = given.programs === true ? withPrograms(drawn) : drawn
-  const timed = given.keepsTiming === true ? populated : withDrawnTimeout(populated)
-  const options = given.change === undefined ? timed : given.change(timed)
-  const world = createWorld(options, { traceEntriesMax: given.traceEntriesMax ?? 0 })
-  const failure = await findFailure(world, given.programs === true)
-  const { counts, simulation } = world
+export async function runSeed(given: RunOptions): Promise<SeedResult> {
+  const { seed, saved, change, traceEntriesMax = 0 } = given
+  const original = saved === undefined ? draw(seed, given) : restore(saved)
+  const options = change === undefined ? original : change(original)
+  const world = createWorld(options, { traceEntriesMax })
+  try {
+    if (given.programs)
+      await (await import('../programs/run-with-programs.ts')).runWithPrograms(world)
+    else runPhases(world)
+  } catch (error) {
+    world.report(toViolation(world, error))
+  }
+  const { counts, simulation, failures } = world
   counts.events = simulation.events
   counts.simulatedMs = simulation.now
-  return { seed, options, counts, digest: simulation.digest(), failure }
+  return { options, counts, digest: simulation.digest(), failures }
+}
+
+function draw(seed: number, forced: ForcedOptions): SwarmOptions {
+  const { programs = false, keepsTiming = false } = forced
+  const drawn = withSlew(prepare(drawOptions(seed, forced)), programs)
+  const populated = programs ? withPrograms(drawn) : drawn
+  return keepsTiming ? populated : withDrawnTimeout(populated)
 }
 
 function prepare(options: SwarmOptions): SwarmOptions {
@@ -52,20 +58,25 @@ function prepare(options: SwarmOptions): SwarmOptions {
   return schedule === undefined ? options : findSchedule(schedule).prepare(options)
 }
 
-async function findFailure(world: World, hasPrograms: boolean): Promise<Failure | undefined> {
-  try {
-    if (hasPrograms) await (await import('../programs/run-with-programs.ts')).runWithPrograms(world)
-    else runPhases(world)
-    return undefined
-  } catch (error) {
-    const { simulation } = world
-    const trace = describeTrace(simulation.trace)
-    if (error instanceof Violation) {
-      return { checker: error.checker, sentence: error.message, at: simulation.now, trace }
+/** An option that is newer than the saved world is drawn. JSON has left out those that were `undefined`. */
+function restore(name: string): SwarmOptions {
+  const { options, programs } = findSavedWorld(name)
+  const { schedule, tieBreaker } = options
+  return { ...drawOptions(options.seed, { programs }), ...options, schedule, tieBreaker }
+}
+
+function toViolation(world: World, error: unknown): Finding {
+  if (error instanceof Violation) {
+    const { checker, message: sentence } = error
+    const isKnown = checker === 'service-returns' && hasLeaveEndedQuorum(world)
+    return {
+      kind: 'violation',
+      checker,
+      sentence,
+      known: isKnown ? 'leave-ends-quorum' : undefined,
     }
-    const isError = error instanceof Error
-    const checker = isError ? error.name : 'thrown'
-    const sentence = isError ? (error.stack ?? error.message) : String(error)
-    return { checker, sentence, at: simulation.now, trace }
   }
+  if (!(error instanceof Error))
+    return { kind: 'violation', checker: 'thrown', sentence: `${error}` }
+  return { kind: 'violation', checker: error.name, sentence: error.stack ?? error.message }
 }

@@ -1,5 +1,4 @@
 import type { WorldNode } from '../base/world-node.ts'
-import { Violation } from '../checkers/checker.ts'
 import type { Workload } from '../client/behaviours/workload.ts'
 import type { Client, ClientBehaviour, ClientLock } from '../client/contract.ts'
 import { isWitness } from '../world/conditions.ts'
@@ -20,15 +19,11 @@ export function probeService(world: World): void {
   const staysFull = ({ machine }: WorldNode): boolean =>
     world.simulation.now >= end &&
     world.isExempt('node-stays-full', { locks: machine?.engine.lockCount ?? 0, locksMax })
-  const missing = (): string | undefined =>
-    probes.find(({ probe, node }) => !probe.served && !staysFull(node))?.node.name
-  within(
-    world,
-    boundMs,
-    missing,
-    (node) =>
-      new Violation('service-returns', `a fresh lock was not granted at ${node} after all healed`),
-  )
+  const missing = (): string | undefined => {
+    const waiting = probes.find(({ probe, node }) => !probe.served && !staysFull(node))
+    return waiting && `${waiting.node.name} has granted no fresh lock`
+  }
+  within(world, { checker: 'service-returns', boundMs, missing })
   for (const { probe, client } of probes) {
     probe.stop()
     client.close()

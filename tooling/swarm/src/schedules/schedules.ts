@@ -224,8 +224,10 @@ export const schedules: readonly Schedule[] = [
   ...crashLoops,
 ]
 
-/** With the scripts that only their names select. A longer list above would change the worlds of known seeds. */
-const all = [...schedules, ...forPrograms, manyMembers, admittedTwice]
+/** No seed draws these. A longer list above would change the worlds of the seeds that planted bugs name. */
+export const byNameOnly: readonly Schedule[] = [manyMembers, admittedTwice]
+
+const all = [...schedules, ...forPrograms, ...byNameOnly]
 
 export function findSchedule(name: string): Schedule {
   const schedule = all.find((candidate) => candidate.name === name)

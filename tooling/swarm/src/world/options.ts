@@ -150,6 +150,8 @@ export interface SwarmOptions {
   readonly mayLose?: 'nothing' | 'no lock' | 'unsaved locks'
   /** True when each program holds one lock for long, and takes many short ones meanwhile. */
   readonly hasLeaders?: boolean
+  /** All programs block their event loops: now and then, or in short steps without a rest. Default: some do either. */
+  readonly blocks?: 'now and then' | 'steps'
   /** Every client notices the crash of the only node at once. `near`: most clients run on its machine. */
   readonly crashesAlone?: 'near' | 'afar'
   /** Between the starts of the only node, that of another cluster may use its port. */

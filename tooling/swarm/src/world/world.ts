@@ -16,6 +16,7 @@ import {
   type IsExempt,
   Reopenings,
 } from '../checkers/exemptions.ts'
+import { type Failure, labelOf, type Report } from '../checkers/failures.ts'
 import type { FaultLog } from '../checkers/fault-log.ts'
 import { createWorkload } from '../client/behaviours/create-workload.ts'
 import type { Workload } from '../client/behaviours/workload.ts'
@@ -28,6 +29,7 @@ import {
 } from '../client/connection.ts'
 import type { Client, ClientBehaviour, ClientSetup } from '../client/contract.ts'
 import { createCounts } from './counts.ts'
+import { describeTrace } from './describe-trace.ts'
 import { createNodeProgram } from './node-program.ts'
 import { type ClientOptions, NO_CUTS_MS, type SwarmOptions } from './options.ts'
 import type { Carried } from './packet-path.ts'
@@ -61,6 +63,8 @@ export class World {
   readonly workingClients: readonly WorkingClient[]
   readonly counts = createCounts()
   readonly isExempt: IsExempt
+  /** The first failure of each label. */
+  readonly failures: Failure[] = []
   readonly store: SimStore
   readonly registers: Registers
   /** The nodes whose requests go to another store than `store`. */
@@ -110,7 +114,7 @@ export class World {
       awaitsLostView: () => this.newestView()?.ghosts.some((one) => one.isUnconfirmed) === true,
     })
     this.#watch = createWatch({
-      checkers: (locks) => [...createCheckers(options, locks, this.isExempt), reopenings],
+      checkers: (locks) => [...createCheckers(options, locks, this), reopenings],
       counts: this.counts,
       now: () => this.simulation.now,
       afterTurn: (action) => this.simulation.after(0, action),
@@ -151,6 +155,12 @@ export class World {
 
   get nodes(): readonly WorldNode[] {
     return this.simulation.nodes
+  }
+
+  readonly report: Report = (finding) => {
+    if (this.failures.some((one) => labelOf(one) === labelOf(finding))) return
+    const { now, trace } = this.simulation
+    this.failures.push({ ...finding, at: now, trace: describeTrace(trace) })
   }
 
   begin(): void {
@@ -334,6 +344,8 @@ export class World {
       connectionMs: this.options.connectionMs,
       keepsLocks: this.#keepsLocks,
       isExempt: this.isExempt,
+      report: this.report,
+      isInFault: () => this.faultLog.hadFailure(options.name, now()),
       tunnelMs: this.options.tunnelMs,
       latencyMs: this.options.clientLatencyMs,
       isClosing: () => this.#closing,

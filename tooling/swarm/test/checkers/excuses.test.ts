@@ -14,6 +14,7 @@ type History = readonly (readonly [LoggedFault, number, number])[]
 
 const NOW = 30_000
 const stall = { kind: 'outage', program: 'p' } as const
+const block = { kind: 'block', program: 'p' } as const
 const network = { kind: 'outage' } as const
 const crash = (node: string) => ({ kind: 'one-node', node }) as const
 const restart = (node: string) => ({ kind: 'graceful', node }) as const
@@ -25,6 +26,21 @@ const ROUTINE: [string, History][] = [
   ['the crash of one node', [[crash('n1'), 27_000, Infinity]]],
   ['a rolling restart', [1, 2, 3].map((at) => [restart(`n${at}`), 20_000 + at * 3_000, 1_000])],
   ['the long stall of another program', [[{ ...stall, program: 'q' }, 20_000, 9_000]]],
+  ['a long block', [[block, 15_000, 12_000]]],
+  [
+    'a long block with a restart',
+    [
+      [block, 15_000, 12_000],
+      [restart('n1'), 20_000, 1_000],
+    ],
+  ],
+  [
+    'a block with a crash',
+    [
+      [block, 22_000, 7_000],
+      [crash('n1'), 23_000, Infinity],
+    ],
+  ],
   ['an outage that is long over', [[network, 0, 3_000]]],
   ['a revocation for another program', [[{ kind: 'revocation', program: 'q' }, 29_000, 0]]],
 ]
@@ -45,15 +61,28 @@ function after(history: History, { sessionTimeoutMs = 0, host = '' } = {}) {
   }
   simulation.now = NOW
   const timing = { ...TIMING_DEFAULT, sessionTimeoutMs }
+  const findings = []
   const checker = new ProgramChecker({
+    report: (finding) => findings.push(finding),
     ...{ simulation, faultLog, counts: createCounts(), isExempt: createExemptions() },
     options: { timing, nodeLimits: { sessionLeaseMs: 10_000 } },
     newestView: () => ({ timing, lastId: 3 }),
   })
   const node = host === '' ? undefined : { name: host, state: 'running' }
   const process = new Process('p', [], { now: () => NOW }, node)
+  const passes = (check: () => void): boolean => {
+    const before = findings.length
+    try {
+      check()
+    } catch (error) {
+      if (error instanceof Violation) return false
+      throw error
+    }
+    return findings.length === before
+  }
   return {
     process,
+    findings,
     excusesLoss(reason = 'connection-lost'): boolean {
       const subject = { resource: { space: 'a', name: 'r' }, mode: 'EX' }
       const signal = AbortSignal.abort(new LockLostError(subject, undefined, { reason }))
@@ -71,16 +100,6 @@ function after(history: History, { sessionTimeoutMs = 0, host = '' } = {}) {
   }
 }
 
-function passes(check: () => void): boolean {
-  try {
-    check()
-    return true
-  } catch (error) {
-    if (error instanceof Violation) return false
-    throw error
-  }
-}
-
 describe.each([0, 10_000])('with a session timeout of %d ms', (sessionTimeoutMs) => {
   const excuses = (history: History): readonly boolean[] => [
     after(history, { sessionTimeoutMs }).excusesLoss(),
@@ -95,6 +114,22 @@ describe.each([0, 10_000])('with a session timeout of %d ms', (sessionTimeoutMs)
   test.each(BEYOND)('%s excuses a lost lock, a failed call and a lost place', (_, history) => {
     expect(excuses(history)).toEqual([true, true, true])
   })
+})
+
+test.each<[History, string | undefined]>([
+  [
+    [
+      [block, 22_000, 7_000],
+      [crash('n1'), 23_000, Infinity],
+    ],
+    'lock-lost-in-block',
+  ],
+  [[[block, 22_000, 7_000]], undefined],
+  [[[crash('n1'), 23_000, Infinity]], undefined],
+])('a lock that is lost after %j is the known failure %s', (history, known) => {
+  const { excusesLoss, findings } = after(history, { sessionTimeoutMs: 10_000 })
+  excusesLoss()
+  expect(findings).toMatchObject([{ kind: 'lost-lock', known }])
 })
 
 test('a crash costs a request its place only before the client has learned that place', () => {

@@ -17,10 +17,13 @@ const manual = [
   'reference/limits',
   'guides/locks',
   'operations/rights',
+  'operations/troubleshooting',
   'start/guarantees',
 ]
   .map((page) => readFileSync(new URL(`../../../../apps/docs/${page}.md`, import.meta.url), 'utf8'))
   .join()
+  // A heading states no limit.
+  .replaceAll(/^#.*/gm, '')
 
 test('each exemption quotes a limit of the manual', () => {
   expect(Object.entries(EXEMPTIONS).filter(([, { limit }]) => !manual.includes(limit))).toEqual([])
@@ -35,7 +38,7 @@ test('the summary counts the uses in all worlds, and lists unused exemptions, to
   addCounts(sum, world)
   const summary = reportLines(sum, 2, { realMs: 1, cpuMs: 1, programs: true }).join('\n')
   expect(summary).toMatch(/nameless-orphan 2\b/)
-  expect(summary).toMatch(/unlock-unread 0\b/)
+  expect(summary).toMatch(/disk-spared 0\b/)
 })
 
 const back = (space = 'a') => ({ call: { kind: 'open-space', space, again: true } })

@@ -3,6 +3,8 @@ import { FaultLog, type LoggedFault } from '../../src/checkers/fault-log.ts'
 
 const network = { kind: 'outage' } as const
 const pause = { kind: 'outage', program: 'p' } as const
+const block = { kind: 'block', program: 'p' } as const
+const restart = { kind: 'graceful' } as const
 const crash = { kind: 'one-node' } as const
 
 /** Each fault has its start and its length. The lock is lost at 30 s. */
@@ -17,6 +19,16 @@ test.each<[string, boolean, ...[LoggedFault, number, number][]]>([
   ['two close outages', true, [network, 20_000, 3_000], [network, 24_000, 3_000]],
   ['two distant outages', false, [network, 14_000, 3_000], [network, 24_000, 3_000]],
   ['one dead node', false, [crash, 0, Infinity]],
+  ['a long block', false, [block, 15_000, 12_000]],
+  ['a long block and a restart', false, [block, 15_000, 12_000], [restart, 20_000, 1_000]],
+  ['a block and a dead node', false, [crash, 0, Infinity], [block, 20_000, 7_000]],
+  [
+    'a block between two short outages',
+    false,
+    [network, 8_000, 0],
+    [block, 8_000, 20_000],
+    [network, 28_000, 0],
+  ],
   ['two dead nodes', true, [crash, 0, Infinity], [crash, 20_000, Infinity]],
 ])('%s excuses a loss: %s', (_, isExcused, ...faults) => {
   let now = 0

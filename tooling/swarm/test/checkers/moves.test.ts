@@ -141,3 +141,17 @@ test('first-outcome: no node refuses a conversion that an earlier route has gran
   const detail = 'calls on a/r overlapped in a move'
   expect(() => second.hears({ kind: 'closed', reason: 'refused', detail })).toThrow(detail)
 })
+
+test.each([
+  ['after a refusal for its quota', 'quota', true],
+  ['after another refusal', 'leaving', false],
+])('first-outcome: a node does not find the lock of a repeated unlock %s', (_, code, passes) => {
+  const { first, second } = routesOf(createFirstOutcome())
+  const end = { kind: 'completion', lock: 1, outcome: 'refused' }
+  for (const route of [first, second]) route.calls({ kind: 'unlock', call: 2, lock: 1 })
+  first.hears({ ...end, call: 2, outcome: 'unlocked' })
+  second.hears({ ...end, call: 1, code })
+  const refusal = expect(() => second.hears({ ...end, call: 2, reason: 'there is no lock 1' }))
+  if (passes) refusal.not.toThrow()
+  else refusal.toThrow(/has had its effect/)
+})

@@ -99,7 +99,9 @@ function holdUpRecovery(stage: Stage): void {
       stage.atEnd(() => client?.breakMoves(false))
       const dying = random.pick(stage.others())
       stage.after(promiseMs, () => dying.crash())
-      stage.expect(MOVE_MS_MAX + world.options.boundMs, () => missingRecovery(stage.others(dying)))
+      stage.expectRecovery(MOVE_MS_MAX + world.options.boundMs, () =>
+        missingRecovery(stage.others(dying)),
+      )
     },
   )
 }

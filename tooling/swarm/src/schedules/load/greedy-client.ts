@@ -1,4 +1,3 @@
-import { Violation } from '../../checkers/checker.ts'
 import type { World } from '../../world/world.ts'
 import { type Schedule, staged, voters } from '../script/schedule.ts'
 
@@ -30,7 +29,7 @@ export const greedyClient: Schedule = {
     const poll = (): void => {
       if (isOver) return
       for (const one of modest) {
-        if (one.wasTrusted && !one.client.trusted) throw lostBy(one.client.name, world)
+        if (one.wasTrusted && !one.client.trusted) reportLoss(one.client.name, world)
         one.wasTrusted = one.client.trusted
       }
       world.simulation.after(POLL_MS, poll)
@@ -42,10 +41,7 @@ export const greedyClient: Schedule = {
   },
 }
 
-function lostBy(client: string, world: World): Violation {
-  const greedy = world.options.clients[0]?.name ?? ''
-  return new Violation(
-    'fair-turns',
-    `${client} lost its locks, because ${greedy} sent so many calls`,
-  )
+function reportLoss(client: string, { options, report }: World): void {
+  const sentence = `${client} lost its locks, because ${options.clients[0]?.name} sent so many calls`
+  report({ kind: 'lost-lock', checker: 'fair-turns', sentence })
 }

@@ -1,6 +1,6 @@
 /** Scripts that need `--programs`. */
 import { restartGracefully } from '../../faults/absences.ts'
-import { rollingRestarts } from '../failover/moves.ts'
+import { oneNodeFails, rollingRestarts } from '../failover/moves.ts'
 import { runWithoutFaults, type Schedule } from '../script/schedule.ts'
 import { inRounds } from '../script/stage.ts'
 import { joinedWhileAlone, restartsAlone, upgradedAlone } from '../sessions/restarts-alone.ts'
@@ -76,6 +76,18 @@ const holdLimits: Schedule = {
   prepare: (options) => ({ ...rollingRestarts.prepare(options), limitsHolds: true }),
 }
 
+/** All programs block their event loops, while nodes restart in turn or one fails. That must cost no lock. */
+const withBlocks: readonly Schedule[] = [
+  blocking('blocks-in-restarts', rollingRestarts, 'now and then'),
+  blocking('blocks-in-failures', oneNodeFails, 'now and then'),
+  blocking('steps-in-restarts', rollingRestarts, 'steps'),
+  blocking('steps-in-failures', oneNodeFails, 'steps'),
+]
+
+function blocking(name: string, script: Schedule, blocks: 'now and then' | 'steps'): Schedule {
+  return { ...script, name, prepare: (options) => ({ ...script.prepare(options), blocks }) }
+}
+
 /** The programs run only the job of this name, in which a callback may use up the lease. */
 const lateCallbacks: Schedule = {
   ...inFaults,
@@ -97,6 +109,7 @@ export const forPrograms: readonly Schedule[] = [
   ...withReservations,
   ...withTasks,
   ...withReplicas,
+  ...withBlocks,
   holdLimits,
   lateCallbacks,
   cachedLocks,

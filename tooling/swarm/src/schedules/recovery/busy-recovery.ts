@@ -4,7 +4,6 @@
  */
 import type { Millis } from '@holdfast/primitives'
 import type { WorldNode } from '../../base/world-node.ts'
-import { Violation } from '../../checkers/checker.ts'
 import { missingRecovery } from '../../world/conditions.ts'
 import { NO_CUTS_MS } from '../../world/options.ts'
 import type { World } from '../../world/world.ts'
@@ -62,7 +61,8 @@ function measure(stage: Stage, survivor: WorldNode, client: BusyClient): void {
     }
     if (quietMs !== undefined && tookMs > SLOWER_MAX * quietMs) {
       const times = `${Math.round(tookMs)} ms under load, and ${Math.round(quietMs)} ms without`
-      throw new Violation('progress', `the recovery of ${survivor.name} takes more than ${times}`)
+      const sentence = `the recovery of ${survivor.name} takes more than ${times}`
+      world.report({ kind: 'slow-recovery', checker: 'progress', sentence })
     }
     if (quietMs !== undefined) client.take(CALLS_PER_CHUNK)
     stage.after(CHUNK_MS, poll)

@@ -1,6 +1,6 @@
 import { CLIENT_LIMITS } from '@holdfast/session'
 import type { WorldNode } from '../../base/world-node.ts'
-import { Violation } from '../../checkers/checker.ts'
+import type { AvailabilityKind, Report } from '../../checkers/failures.ts'
 import type { Client, ClientLock, ClientSetup, RequestOptions } from '../../client/contract.ts'
 import { NO_CUTS_MS } from '../../world/options.ts'
 import type { Stage } from './stage.ts'
@@ -13,6 +13,7 @@ export class Holder {
   readonly client: Client
   /** The nodes that it dials, in turn. */
   nodes: readonly WorldNode[]
+  readonly #report: Report
   #dials = 0
 
   /** `stem`: the names that it locks as soon as its session is open, if any. */
@@ -25,6 +26,7 @@ export class Holder {
     const { world, promiseMs } = stage
     const { timing, clients } = world.options
     const ignore = (): void => undefined
+    this.#report = world.report
     this.nodes = [node]
     this.client = world.createClient(
       {
@@ -74,10 +76,11 @@ export class Holder {
     this.client.cut()
   }
 
-  assertHolds(when: string): void {
+  /** `otherwise`: what it means if a lock is missing. */
+  assertHolds(when: string, otherwise: AvailabilityKind): void {
     const { name, trusted, locks } = this.client
     const count = trusted ? [...locks.values()].filter(({ granted }) => granted).length : 0
-    if (count < NAMES)
-      throw new Violation('session-timeout', `${name} has ${count} of ${NAMES} locks ${when}`)
+    const sentence = `${name} has ${count} of ${NAMES} locks ${when}`
+    if (count < NAMES) this.#report({ kind: otherwise, checker: 'session-timeout', sentence })
   }
 }

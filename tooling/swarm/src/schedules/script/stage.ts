@@ -42,8 +42,10 @@ export interface Stage {
   /** Runs the action once, as soon as the condition holds, unless the round has ended by then. */
   when(holds: () => boolean, action: () => void): void
   after(delay: Millis, action: () => void): void
-  /** After this time the function must return `undefined`; otherwise the world has failed. */
+  /** After this time the function must return `undefined`; anything else is a violation. */
   expect(withinMs: Millis, missing: () => string | undefined): void
+  /** Like `expect`, for the service: what is missing after this time counts as a slow recovery. */
+  expectRecovery(withinMs: Millis, missing: () => string | undefined): void
   /** After this time these nodes alone must grant locks. */
   expectService(withinMs: Millis, nodes: readonly WorldNode[]): void
   /** The process dies, and starts again before another node can notice. */
@@ -150,21 +152,17 @@ function createStage({ world, random, cleanUps, isOver }: StageSetup): Stage {
     if (holds()) action()
     else after(POLL_MS, () => when(holds, action))
   }
-  const expect = (withinMs: Millis, missing: () => string | undefined): void =>
-    // Checked twice, because one check may coincide with a routine view change, such as one for new tokens.
-    after(withinMs - EARLIER_MS, () => {
-      if (missing() === undefined) return
-      after(EARLIER_MS, () => {
-        const what = missing()
-        if (what !== undefined)
-          throw new Violation('service-returns', `${what}, after ${withinMs} ms`)
-      })
-    })
+  const expectRecovery = expecting(after, (sentence) =>
+    world.report({ kind: 'slow-recovery', checker: 'service-returns', sentence }),
+  )
   return {
     world,
     random,
-    expect,
-    expectService: (withinMs, nodes) => expect(withinMs, () => missingView(world, nodes)),
+    expect: expecting(after, (sentence) => {
+      throw new Violation('script', sentence)
+    }),
+    expectRecovery,
+    expectService: (withinMs, nodes) => expectRecovery(withinMs, () => missingView(world, nodes)),
     promiseMs: world.options.timing.promiseMs,
     install,
     lose: (kinds, path) =>
@@ -204,6 +202,18 @@ function createStage({ world, random, cleanUps, isOver }: StageSetup): Stage {
     leader: () => leaderOf(world),
     others: (...but) => world.nodes.filter((node) => node.starts > 0 && !but.includes(node)),
   }
+}
+
+/** Checks twice, because one check may coincide with a routine view change, such as one for new tokens. */
+function expecting(after: Stage['after'], fail: (sentence: string) => void): Stage['expect'] {
+  return (withinMs, missing) =>
+    after(withinMs - EARLIER_MS, () => {
+      if (missing() === undefined) return
+      after(EARLIER_MS, () => {
+        const what = missing()
+        if (what !== undefined) fail(`${what}, after ${withinMs} ms`)
+      })
+    })
 }
 
 function losing(

@@ -1,7 +1,6 @@
 /** Containers with a node and a program are killed soon after each start. Each such death may cost a session timeout. */
 import { createRandom, type Instant, type Millis } from '@holdfast/primitives'
 import type { WorldNode } from '../../base/world-node.ts'
-import { Violation } from '../../checkers/checker.ts'
 import type { ClientLock } from '../../client/contract.ts'
 import { Holder } from '../script/holder.ts'
 import { type Schedule, staged, voters } from '../script/schedule.ts'
@@ -67,8 +66,10 @@ function probe(stage: Stage, node: WorldNode, containers: readonly Container[]):
     for (const [name, { lock, since }] of waiting) {
       if (lock.granted) waiting.delete(name)
       else if (containers.some((one) => holds(one, name))) waiting.set(name, { lock, since: now })
-      else if (now - since > boundMs)
-        throw new Violation('service-returns', `${name} is closed for over ${mostMs} ms`)
+      else if (now - since > boundMs) {
+        const sentence = `${name} is closed for over ${mostMs} ms`
+        stage.world.report({ kind: 'slow-recovery', checker: 'service-returns', sentence })
+      }
     }
   }
   const step = (count: number): void => {

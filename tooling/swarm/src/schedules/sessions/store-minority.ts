@@ -73,7 +73,7 @@ const minorityTakesOver = withDefaultTiming('minority-takes-over', 10, CLUSTERS,
     lose(stage, lost, holders)
     const rival = new Holder(stage, survivor, random.pick(['free', random.pick(lost).name]))
     stage.after(TAKEOVER_MS / Math.min(...ratesOf(stage)), () =>
-      rival.assertHolds(`${TAKEOVER_MS} ms after the last loss`),
+      rival.assertHolds(`${TAKEOVER_MS} ms after the last loss`, 'slow-recovery'),
     )
   }
   stage.after(2_000 + random.below(2_000), () =>
@@ -99,7 +99,7 @@ const deployWithoutStore = withDefaultTiming('deploy-without-store', 19, CLUSTER
     world.nodes.at(-1)?.start()
   })
   stage.after(55_000, () => {
-    for (const holder of holders) holder.assertHolds('after the outage')
+    for (const holder of holders) holder.assertHolds('after the outage', 'lost-lock')
   })
 })
 

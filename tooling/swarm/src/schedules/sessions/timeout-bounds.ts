@@ -79,7 +79,7 @@ function bounded(
       const killed = fail(stage, random.pick(scenes))
       stage.after(14_000, () => {
         for (const { holder } of scenes)
-          if (holder !== killed) holder.assertHolds('after the fault')
+          if (holder !== killed) holder.assertHolds('after the fault', 'lost-lock')
       })
     })
   })
@@ -110,7 +110,7 @@ function expectGrants(stage: Stage, { node }: Scene, stem: string, withinMs: Mil
   // A program may be killed or close at any time, and delay the recovery.
   if (stage.world.pausePrograms !== undefined) return
   stage.after(withinMs / Math.min(...ratesOf(stage)), () =>
-    rival.assertHolds(`after ${withinMs} ms`),
+    rival.assertHolds(`after ${withinMs} ms`, 'slow-recovery'),
   )
 }
 

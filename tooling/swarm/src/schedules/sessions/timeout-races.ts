@@ -220,7 +220,7 @@ export const timeoutRaces: readonly Schedule[] = [
       at(3, () => {
         const holder = new Holder(stage, a, 'x')
         at(1, () => {
-          holder.assertHolds('soon after a clean shutdown')
+          holder.assertHolds('soon after a clean shutdown', 'slow-recovery')
           if (random.chance(1, 3)) a.crash()
           silence(holder, ...[b, c, a].map(close).slice(0, random.pick([2, 3])))
         })

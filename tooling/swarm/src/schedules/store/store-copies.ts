@@ -61,7 +61,7 @@ const nodeOnCopy = inRounds({
         () => clusterOf(node) === world.rightfulCluster,
       )
       expectNoStop(stage, (OUTAGE + 3) * promiseMs, members)
-      stage.expect((OUTAGE + 3) * promiseMs, () =>
+      stage.expectRecovery((OUTAGE + 3) * promiseMs, () =>
         clusterOf(node) === undefined
           ? `${node.name} has founded no cluster on its copy`
           : undefined,
@@ -178,7 +178,9 @@ const deadMemberRestored = inRounds({
       expectNoStop(stage, 2 * promiseMs)
       world.store.put(backup)
       joiner.start()
-      stage.expect(2 * promiseMs, () => (hasMember(first, joiner) ? undefined : 'n2 is no member'))
+      stage.expectRecovery(2 * promiseMs, () =>
+        hasMember(first, joiner) ? undefined : 'n2 is no member',
+      )
     }
     // A successor that starts late first watches the record.
     const runs = (): boolean => isActiveWithout(first, joiner)

@@ -73,7 +73,7 @@ function expectTakeover(stage: Stage, inLeases: number): void {
       missing = undefined
     },
   )
-  stage.expect(inLeases * stage.promiseMs, () => missing)
+  stage.expectRecovery(inLeases * stage.promiseMs, () => missing)
 }
 
 /** Pods are replaced in turn, without a proof of death. Each lives shorter than the outage time. */

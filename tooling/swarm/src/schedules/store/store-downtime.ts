@@ -49,7 +49,7 @@ function loopsWithBackOff(stage: Stage, node: WorldNode, restore: () => void): v
   for (const other of stage.others(node)) other.crash()
   restore()
   live()
-  stage.expect(LIVES_MAX * (LIFE + BACK_OFF) * stage.promiseMs, () =>
+  stage.expectRecovery(LIVES_MAX * (LIFE + BACK_OFF) * stage.promiseMs, () =>
     hasGranted ? undefined : 'a crash loop with back-off has not taken over',
   )
 }

@@ -33,7 +33,7 @@ function restore(
     'a former member has started a second cluster',
     () => hasNewCluster() && heirs.some(hasLease),
   )
-  stage.expect((OUTAGE + 5) * stage.promiseMs, () =>
+  stage.expectRecovery((OUTAGE + 5) * stage.promiseMs, () =>
     hasNewCluster() ? undefined : 'no former member has started a cluster',
   )
 }

@@ -101,7 +101,7 @@ const standbyMissesCluster = once(
       world.store.promote(record)
       world.givenTimings.set('n4', world.options.timing)
       stage.node('n4').start()
-      stage.expect((OUTAGE + 2.5) * promiseMs, () =>
+      stage.expectRecovery((OUTAGE + 2.5) * promiseMs, () =>
         isActiveWithout(stage.node('n4'), stage.node('n1')) ? undefined : 'n4 has not taken over',
       )
     })

@@ -90,7 +90,7 @@ function loseRecord(stage: Stage, former: readonly WorldNode[], record?: SharedR
   })
   const hasTicket = (): boolean => store.record?.attachment?.items[0]?.id === REDEEMED.id
   forbid(stage, 'a redeemed ticket is back', () => hasNewCluster() && hasTicket())
-  stage.expect((2 * OUTAGE + 3) * promiseMs + graceMs, () =>
+  stage.expectRecovery((2 * OUTAGE + 3) * promiseMs + graceMs, () =>
     hasNewCluster() ? undefined : 'no former member has started a cluster',
   )
 }

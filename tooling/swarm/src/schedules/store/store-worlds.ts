@@ -2,7 +2,6 @@
 import { createRandom, type Millis } from '@holdfast/primitives'
 import { type FaultName, faultNames, storeFaultNames } from '../../base/fault-names.ts'
 import type { WorldNode } from '../../base/world-node.ts'
-import { Violation } from '../../checkers/checker.ts'
 import { drawFaults } from '../../faults/draw-faults.ts'
 import type { StoreSetup, SwarmOptions } from '../../world/options.ts'
 import { runWithoutFaults, type Schedule, staged, voters } from '../script/schedule.ts'
@@ -93,14 +92,15 @@ export function expectNoStop(
   forMs: Millis,
   nodes: readonly WorldNode[] = stage.others(),
 ): void {
-  const { simulation } = stage.world
+  const { simulation, report } = stage.world
   const until = simulation.now + forMs
   for (const node of nodes) {
     const { machine } = node
     const poll = (): void => {
       const leftMs = machine?.membership.leaseRemaining(node.localNow()) ?? 0
-      if (leftMs === 0) throw new Violation('service-stays', `${node.name} has stopped`)
-      if (simulation.now < until) stage.after(Math.min(leftMs, stage.promiseMs / 10), poll)
+      const sentence = `${node.name} has stopped`
+      if (leftMs === 0) report({ kind: 'lost-lock', checker: 'service-stays', sentence })
+      else if (simulation.now < until) stage.after(Math.min(leftMs, stage.promiseMs / 10), poll)
     }
     poll()
   }

@@ -42,7 +42,7 @@ function loseTwo(stage: Stage, spare: WorldNode | undefined): void {
   if (spare === undefined) removeAgain(stage, first)
   else spare.start()
   const hasPassed = (): boolean => !hasVote(leader, first)
-  stage.expect(VOTE_WITHIN * promiseMs, () =>
+  stage.expectRecovery(VOTE_WITHIN * promiseMs, () =>
     hasPassed() ? undefined : `the cluster still needs the vote of ${first.name}, which died`,
   )
   // The removal takes the vote of the second machine, too: two voters would need each other.

@@ -1,0 +1,19 @@
+/**
+ * The defects of Holdfast that the swarm finds, and that are not fixed yet. They are failures, not exemptions: each
+ * run names them, and their rate may not rise. The gate demands a world that shows each, so a fix removes its entry.
+ */
+
+/** The release that has these defects. A test demands that the list is empty in any later one. */
+export const LISTED_AT_RELEASE = '0.5.0'
+
+export const KNOWN_FAILURES = {
+  'lock-lost-in-block':
+    'A program loses its locks when it blocks its event loop while a node or a link fails or restarts.',
+  'call-failed-in-block': 'A call fails because its program has blocked its event loop.',
+  'orphan-too-many':
+    'The first copy of a persistent request reaches its master after the program has failed over and ended.',
+  'leave-ends-quorum':
+    'A late packet answers for a lost disk, so the leader lets a voter leave, and no quorum is left.',
+} as const
+
+export type KnownFailure = keyof typeof KNOWN_FAILURES

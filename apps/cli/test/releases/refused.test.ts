@@ -1,3 +1,4 @@
+// @module-tag extended
 /** Real nodes, programs and agents from before 0.4.0 meet today's. */
 import { spawn } from 'node:child_process'
 import { rmSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @module-tag extended
 /**
  * A rolling upgrade from the last release, on real processes, while programs of both releases use the cluster.
  * Most trials have the default timing, so they need an otherwise idle machine.

@@ -82,23 +82,19 @@ describe.skipIf(!hasGo)(
       })
     }
 
-    test.skipIf(!has('gcc'))(
-      'go test -race (skipped where gcc is not installed)',
-      { tags: 'slow' },
-      async () => {
-        const { socket } = await stage.startAgent()
-        const shared = stage.cluster.lockspace('shared')
-        const ready = Promise.withResolvers<void>()
-        const words = ['go', 'test', '-race', '-count=1', '-timeout=5m', '-v', './...']
-        const [output] = await Promise.all([
-          ready.promise.then(() => run(words, { ...stage.env, STAGE_AGENT: socket })),
-          playNode(shared, ready.resolve),
-        ])
-        expect(output).toContain('--- PASS: TestGoroutinesTakeTurnsWithRisingTokens')
-        expect(output).not.toContain('--- SKIP')
-        expect(await runOnce(shared, 'run by Go', ONCE, () => undefined)).toBe(false)
-      },
-    )
+    test.skipIf(!has('gcc'))('go test -race (skipped where gcc is not installed)', async () => {
+      const { socket } = await stage.startAgent()
+      const shared = stage.cluster.lockspace('shared')
+      const ready = Promise.withResolvers<void>()
+      const words = ['go', 'test', '-race', '-count=1', '-timeout=5m', '-v', './...']
+      const [output] = await Promise.all([
+        ready.promise.then(() => run(words, { ...stage.env, STAGE_AGENT: socket })),
+        playNode(shared, ready.resolve),
+      ])
+      expect(output).toContain('--- PASS: TestGoroutinesTakeTurnsWithRisingTokens')
+      expect(output).not.toContain('--- SKIP')
+      expect(await runOnce(shared, 'run by Go', ONCE, () => undefined)).toBe(false)
+    })
 
     test('locks survive 20,000 goroutines', async () => {
       const { socket } = await stage.startAgent()

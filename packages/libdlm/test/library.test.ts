@@ -126,11 +126,18 @@ describe.skipIf(!canBuild)('the libraries (needs cc and libdlm-dev)', { tags: 'e
     expect(await program.ended).toEqual({ how: 0, stderr: '' })
   }
 
-  test.for(BUILDS)('pass each case ($library, $sanitizer)', { tags: 'slow' }, async (build) => {
+  async function passEachCase(build: Build): Promise<void> {
     const [program = '', ...words] = commandOf(build)
     const output = await run(program, words, { ...agent.env, ...OPTIONS })
     expect(output.split('\n').length).toBeGreaterThan(25)
-  })
+  }
+
+  test.for(BUILDS.slice(0, 1))(
+    'pass each case ($library, $sanitizer)',
+    { tags: 'slow' },
+    passEachCase,
+  )
+  test.for(BUILDS.slice(1))('pass each case ($library, $sanitizer)', passEachCase)
 
   describe.skipIf(!has('valgrind'))('under valgrind (skipped where it is not installed)', () => {
     beforeAll(async () => {

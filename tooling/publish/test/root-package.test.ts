@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag extended
 /** The package `holdfast` as it is installed: its size, its notice, its links, and that pruning left it whole. */
 import { existsSync, globSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 export const REPOSITORY = join(import.meta.dirname, '../../../..')
+export const LAST_RELEASE = 'c677c2c9'
 
 export const hasCommit = (commit: string): boolean =>
   spawnSync('git', ['cat-file', '-e', commit], { cwd: REPOSITORY }).status === 0

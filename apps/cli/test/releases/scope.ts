@@ -8,7 +8,7 @@ import { serverFolder } from '@holdfast/servers'
 import { type Running, SOURCE, watch } from '../support/running.ts'
 import { REPOSITORY } from './checkout.ts'
 
-export const token = 'a-token-for-the-clients'
+const token = 'a-token-for-the-clients'
 const CLOCK = `--import=${import.meta.resolve('./clock.ts')}`
 
 /** Dozens of processes that load their sources at once would starve the running nodes beyond their leases. */

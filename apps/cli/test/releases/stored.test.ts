@@ -13,7 +13,7 @@ import { connect, ForbiddenError } from '@holdfast/client'
 import { findProgram } from '@holdfast/servers'
 import getPort from 'get-port'
 import { afterAll, test, vi } from 'vitest'
-import { checkOut, REPOSITORY } from './checkout.ts'
+import { checkOut, LAST_RELEASE, REPOSITORY } from './checkout.ts'
 import { readLeft } from './left.ts'
 import { Scope } from './scope.ts'
 import { recordIn, STORES } from './stores.ts'
@@ -61,26 +61,32 @@ test.concurrent.for(fixturesOf('member'))(
 for (const { kind, programs, start } of STORES) {
   const needs = programs.length > 0 ? ` (needs ${programs.join(', ')})` : ''
   let starting: Promise<unknown> | undefined
-  test.runIf(programs.every(findProgram)).concurrent.for(fixturesOf(kind))(
-    `%s: all that it has stored is there${needs}`,
-    async (name, { expect }) => {
-      starting ??= Promise.resolve(start(servers))
-      const place = await (await starting)(name.replace('/', '-'))
-      const folder = join(FIXTURES, name)
-      await place.load(join(folder, 'data'))
-      const { at, hasKeys } = readLeft(folder)
-      await using scope = new Scope({ at })
-      // A second node shows that the stored keys are accepted. One case of each store suffices for that.
-      const isAlone = place.url !== undefined && !(hasKeys && name.endsWith(`${kind}-killed`))
-      const nodes = await scope.startNodes(isAlone ? place.nodes.slice(0, 1) : place.nodes)
-      const found = await scope.start(FIND_LOCKS, [folder, nodes.at(-1).address]).ended
-      expect(found.code, found.stderr).toBe(0)
-      expect(JSON.parse(found.stdout), found.stdout).toEqual([])
-      if (kind === 'single')
-        expect(nodes[0].stdout()).toContain('waits for 1 programs of its last start')
-      if (place.url) expect(await recordIn(place.url)).not.toHaveProperty('secret')
-    },
+  const findAll = async (name: string, { expect }) => {
+    starting ??= Promise.resolve(start(servers))
+    const place = await (await starting)(name.replace('/', '-'))
+    const folder = join(FIXTURES, name)
+    await place.load(join(folder, 'data'))
+    const { at, hasKeys } = readLeft(folder)
+    await using scope = new Scope({ at })
+    // A second node shows that the stored keys are accepted. One case of each store suffices for that.
+    const isAlone = place.url !== undefined && !(hasKeys && name.endsWith(`${kind}-killed`))
+    const nodes = await scope.startNodes(isAlone ? place.nodes.slice(0, 1) : place.nodes)
+    const found = await scope.start(FIND_LOCKS, [folder, nodes.at(-1).address]).ended
+    expect(found.code, found.stderr).toBe(0)
+    expect(JSON.parse(found.stdout), found.stdout).toEqual([])
+    if (kind === 'single')
+      expect(nodes[0].stdout()).toContain('waits for 1 programs of its last start')
+    if (place.url) expect(await recordIn(place.url)).not.toHaveProperty('secret')
+  }
+  const cases = test.runIf(programs.every(findProgram)).concurrent
+  const title = `%s: all that it has stored is there${needs}`
+  // All stores keep the same record, so SQLite stands for the servers in the earlier releases.
+  const isInCi = (name: string): boolean => programs.length === 0 || name.startsWith(LAST_RELEASE)
+  const { ci = [], others = [] } = Object.groupBy(fixturesOf(kind), (name) =>
+    isInCi(name) ? 'ci' : 'others',
   )
+  cases.for(ci)(title, findAll)
+  cases.for(others)(title, { tags: 'extended' }, findAll)
 }
 
 test.concurrent.for(fixturesOf('access'))(

@@ -13,7 +13,7 @@ import getPort from 'get-port'
 import { afterAll, beforeAll, describe, expect, onTestFinished } from 'vitest'
 import { needs, newFolder, startEtcdCluster, startPostgres, urlAt } from '../stores/servers.ts'
 import { isOnDemand, SOURCE, watch } from '../support/running.ts'
-import { checkOut, hasCommit, REPOSITORY } from './checkout.ts'
+import { checkOut, hasCommit, LAST_RELEASE, REPOSITORY } from './checkout.ts'
 
 const token = 'a-token-for-the-clients'
 const peerToken = 'a-token-for-the-nodes'
@@ -198,14 +198,12 @@ async function onKubernetes(secrets: string) {
   return onStore(`kubernetes:?${new URLSearchParams({ server: server.url, serviceAccountDir })}`)
 }
 
-const RELEASE = 'c677c2c9'
-
-describe.runIf(isOnDemand && hasCommit(RELEASE))(
+describe.runIf(isOnDemand && hasCommit(LAST_RELEASE))(
   'from 0.5.0; skipped without the history, or the store',
   () => {
     let released: string
     beforeAll(() => {
-      released = checkOut(RELEASE)
+      released = checkOut(LAST_RELEASE)
     })
     afterAll(() => rmSync(released, { recursive: true }))
 

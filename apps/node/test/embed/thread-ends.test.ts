@@ -62,12 +62,12 @@ test.for<[string, Case]>([
     stream.on('data', (data) => {
       said += data
     })
-  await expect.poll(() => said, PATIENT).toContain('holds')
+  await expect.poll(() => said).toContain('holds')
 
   const granted = shop.request('order', () => process.hrtime.bigint())
   await go.unlock()
   const grantedAt = await granted
-  await expect.poll(() => said, PATIENT).toContain('aborted true')
+  await expect.poll(() => said).toContain('aborted true')
   const heldUntil = BigInt(/held until (\d+)/.exec(said)?.[1] as string)
   expect(Number(heldUntil - grantedAt) / 1e6).toBeLessThan(0)
 })

@@ -73,26 +73,29 @@ async function startNodes(options: object) {
 test.for([
   ['a token', async () => ({ clientToken: token })],
   ['an access file', withAccessFile],
-] as const)(`with %s, a pair makes at most ${CALLS_MAX} function calls`, async ([, optionsOf]) => {
-  const { address, callsOf } = await startNodes(await optionsOf())
-  for (const scheme of ['tcp', 'ws']) {
-    await using cluster = await connect(address.replace(/^\w+/, scheme), { token, follow: false })
-    const space = cluster.lockspace('s')
-    const pair = async (name: string): Promise<void> => {
-      await (await space.acquire(name, { timeoutMs: 60_000 })).unlock()
+] as const)(
+  `with %s, a pair makes at most ${CALLS_MAX} function calls`,
+  { tags: 'extended' },
+  async ([, optionsOf]) => {
+    const { address, callsOf } = await startNodes(await optionsOf())
+    for (const scheme of ['tcp', 'ws']) {
+      await using cluster = await connect(address.replace(/^\w+/, scheme), { token, follow: false })
+      const space = cluster.lockspace('s')
+      const pair = async (name: string): Promise<void> => {
+        await (await space.acquire(name, { timeoutMs: 60_000 })).unlock()
+      }
+      const reused = newNameOfFirstNode()
+      expect.soft(await callsOf(() => pair(reused)), `${scheme}, reused`).toBeLessThan(CALLS_MAX)
+      // Beyond so many idle names, each pair also retires its name.
+      await Promise.all(Array.from({ length: 1_100 }, () => pair(newNameOfFirstNode())))
+      const calls = await callsOf(() => pair(newNameOfFirstNode()))
+      expect.soft(calls, `${scheme}, new`).toBeLessThan(CALLS_MAX)
+      // These clocks outrun the nodes' timers, so the count depends on the machine.
+      const sparse = await callsOf(() => pair(newNameOfFirstNode()), SPARSE.pauseMs)
+      expect.soft(sparse, `${scheme}, sparse`).toBeLessThan(SPARSE.callsMax)
     }
-    const reused = newNameOfFirstNode()
-    expect.soft(await callsOf(() => pair(reused)), `${scheme}, reused`).toBeLessThan(CALLS_MAX)
-    // Beyond so many idle names, each pair also retires its name.
-    await Promise.all(Array.from({ length: 1_100 }, () => pair(newNameOfFirstNode())))
-    const calls = await callsOf(() => pair(newNameOfFirstNode()))
-    expect.soft(calls, `${scheme}, new`).toBeLessThan(CALLS_MAX)
-    // These clocks outrun the nodes' timers, so the count depends on the machine.
-    if (process.env['MODE'] !== 'on-demand') continue
-    const sparse = await callsOf(() => pair(newNameOfFirstNode()), SPARSE.pauseMs)
-    expect.soft(sparse, `${scheme}, sparse`).toBeLessThan(SPARSE.callsMax)
-  }
-})
+  },
+)
 
 test('the short path grants nothing on a lease that ended during a suspend', async () => {
   const { address, child } = await startNodes({ clientToken: token })

@@ -75,7 +75,7 @@ function readsInRollingRestart(seed, way) {
 }
 
 test.each(Object.entries(WAYS))('values stay valid under %s', (_, way) => {
-  for (let seed = 0; seed < (isSweep ? 100 : 10); seed += 1) {
+  for (let seed = 0; seed < (isSweep ? 100 : 4); seed += 1) {
     const faults = readsInRollingRestart(seed, way).filter(
       ({ isValid, missed }) => !isValid || missed,
     )

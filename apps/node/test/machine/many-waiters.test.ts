@@ -59,7 +59,9 @@ test('the calls of others do not wait for the end of a long clean-up', () => {
   expect(cluster.mostPending).toBeLessThan(16 * LINK_LIMITS.windowMax)
 })
 
-test('a quarter of a million grants for a node that is slow to read evict nobody', () => {
+test('a quarter of a million grants for a node that is slow to read evict nobody', {
+  tags: 'extended',
+}, () => {
   const count = LINK_LIMITS.outboxMax + 10_000
   const { cluster, waiter, unlock } = crowd(count, 'PR')
   const { epoch } = cluster.machine('n1').view

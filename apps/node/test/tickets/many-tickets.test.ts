@@ -92,9 +92,7 @@ function storeWithoutRows() {
   }
 }
 
-test('a full store refuses a ticket, the giver keeps its lock, and no other ticket is lost', {
-  tags: 'slow',
-}, async () => {
+test('a full store refuses a ticket, the giver keeps its lock, and no other ticket is lost', async () => {
   const store = storeWithoutRows()
   const all = [await start({ store }), await start({ store })]
   const cluster = await all[1].connect()

@@ -30,8 +30,8 @@ jobs:
         with:
           init-shell: none
       # .ci/toolchains installs system packages only as root.
-      - name: Install the header of libdlm, and Spin
-        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends libdlm-dev spin
+      - name: Install the header of libdlm
+        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends libdlm-dev
       - name: Allow the network namespaces of the fault tests
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run

@@ -17,7 +17,7 @@ jobs:
       fail-fast: false
       matrix:
         # A job may take six hours, so each suite has its own.
-        suite: [upgrade, stores, scenarios, manual, deployment, consumers, sweep, nemesis, swarm, plants]
+        suite: [upgrade, stores, scenarios, manual, deployment, consumers, sweep, models, nemesis, swarm, plants]
     env:
       RESULTS: node_modules/.cache/extended
       KEY: extended-${{ github.run_id }}-${{ matrix.suite }}
@@ -39,7 +39,7 @@ jobs:
         run: |
           sudo apt-get update
           sudo apt-get install --yes --no-install-recommends \
-            buildah debian-archive-keyring debootstrap libdlm-dev nftables nginx pgbouncer prometheus strace
+            buildah debian-archive-keyring debootstrap libdlm-dev nftables nginx pgbouncer prometheus spin strace
           # Under sudo, PostgreSQL runs as another user, who must reach its programs.
           programs=$(mktemp -d) && chmod 755 "$programs"
           .ci/toolchains "$programs/languages" --on-demand

@@ -54,7 +54,6 @@ export const quickGates: Gates = {
 }
 
 export const slowGates: Gates = {
-  'check:package': { runsIn: published },
   unused: { evidence: [['checked files', /knip looked at (\d+) files/, sources]] },
   'vitest:slow': {
     evidence: [

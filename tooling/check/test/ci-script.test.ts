@@ -29,7 +29,7 @@ describe.runIf(process.platform === 'linux')('.ci/run (needs Linux)', () => {
   test('runs each suite, and shows the output of the gate last', () => {
     const { status, stdout } = runCi()
     expect(stdout.match(/^ran .*\n/gm).join('')).toContain(
-      'ran start --once\nran test\nran test:skipped\nran test:slow\nran test:extended --force upgrade/daemons-as-voters\nran costs\nran models\nran swarm --gate\n',
+      'ran start --once\nran test\nran test:skipped\nran test:slow\nran test:extended --force upgrade/daemons-as-voters\nran costs\nran swarm --gate\n',
     )
     expect(status).toBe(0)
   })
@@ -43,18 +43,12 @@ describe.runIf(process.platform === 'linux')('.ci/run (needs Linux)', () => {
     expect(runCi('', 'exit 3').status).toBe(3)
   })
 
-  test.each([
-    'start',
-    'test',
-    'test:skipped',
-    'models',
-    'test:slow',
-    'costs',
-    'test:extended',
-    'swarm',
-  ])('fails when %s fails', (command) => {
-    expect(runCi(`${command}) exit 3;;`).status).toBe(3)
-  })
+  test.each(['start', 'test', 'test:skipped', 'test:slow', 'costs', 'test:extended', 'swarm'])(
+    'fails when %s fails',
+    (command) => {
+      expect(runCi(`${command}) exit 3;;`).status).toBe(3)
+    },
+  )
 
   test('waits for a gate that outlasts the tests', () => {
     const gate = 'swarm) until [ -e tested ]; do sleep 0.1; done; sleep 0.2; echo late; exit 3;;'

@@ -123,7 +123,7 @@ describe.runIf(process.platform === 'linux')('the steps (needs Linux)', () => {
     const swarm = new Set(readers('tooling/swarm/src/main.ts'))
     expect([...swarm].join()).toBe('manual,deployment,consumers,sweep,swarm,plants')
     expect(readers('tooling/nemesis/src/main.ts')).toContain('nemesis')
-    expect(readers('packages/membership/src/index.ts')).toHaveLength(steps.length)
+    expect(readers('packages/membership/src/index.ts')).toHaveLength(steps.length - 1) // All but the models.
   })
 
   test('all run in the scheduled workflow, and one in CI', () => {

@@ -8,6 +8,8 @@ import { storeMembership } from './store-membership.ts'
 import { verdictOf } from './verdict.ts'
 import { build, missingPrograms, replay, search } from './verifier.ts'
 
+/** `pnpm test:extended` lists a step with this exit code as skipped. */
+const EXIT_SKIPPED = 77
 const MODELS: readonly Model[] = [storeMembership, sessionTimeout]
 const names = process.argv.slice(2)
 
@@ -48,7 +50,7 @@ function main(): number {
     console.log(
       `Skipped: the models need ${missing.join(' and ')}. On Debian, install spin and gcc.`,
     )
-    return 0
+    return EXIT_SKIPPED
   }
   const results = MODELS.flatMap(check)
   const failed = results.filter((hasPassed) => !hasPassed).length

@@ -44,7 +44,7 @@ test('each search differs from its scenario in one parameter', () => {
 })
 
 test.each([
-  [[], 0, 'Skipped: the models need spin and cc'],
+  [[], 77, 'Skipped: the models need spin and cc'],
   [['typo'], 2, 'No model or search is named "typo"'],
 ])('without Spin, the command with %j exits with %i', (args, status, words) => {
   const main = join(import.meta.dirname, '../src/main.ts')

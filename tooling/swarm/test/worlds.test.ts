@@ -12,7 +12,7 @@ async function play(worlds, plant?: string) {
 }
 
 test('a seed repeats its world, whatever its process has played before', async () => {
-  const [virtual, programs] = [{ seed: 7 }, { seed: 2, programs: true }]
+  const [virtual, programs] = [{ seed: 42 }, { seed: 3, programs: true }]
   const [first, second, third, fourth] = await play([virtual, programs, virtual, programs])
   expect([third.digest, fourth.digest]).toEqual([first.digest, second.digest])
   expect([third.counts, fourth.counts]).toEqual([first.counts, second.counts])

@@ -18,6 +18,7 @@ const UPGRADE_FILES = new Set([UPGRADES, REFUSALS])
 
 const isCode = (path: string): boolean => !/\.(md|png|svg)$/.test(path)
 const isTest = (path: string): boolean => path.endsWith('.test.ts')
+const isModel = (path: string): boolean => path.startsWith('tooling/models/') && isCode(path)
 const isSimulated = (path: string): boolean =>
   /^(packages\/(?!store)[^/]+|apps\/node|tooling\/swarm)\/src\/.*\.ts$/.test(path)
 /** No other package imports these, so a change in one repeats only its own steps. */
@@ -81,6 +82,8 @@ export function allSteps(firstSeed?: number): readonly Step[] {
   return [
     ...upgradeSteps(),
     ...testSteps([...sources.keys()].filter((path) => isTest(path) && !UPGRADE_FILES.has(path))),
+    { name: 'consumers/packages', command: 'turbo run check:package', reads: isInTrials },
+    { name: 'models', command: `${NODE} tooling/models/src/main.ts`, reads: isModel },
     ...trialSteps('nemesis', `${NODE} tooling/nemesis/src/main.ts`, NEMESIS),
     ...trialSteps('nemesis/many-locks', 'node tooling/nemesis/src/many-locks/trial.ts', MANY_LOCKS),
     ...swarmSteps(firstSeed ?? seed),

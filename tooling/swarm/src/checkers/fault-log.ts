@@ -38,6 +38,8 @@ const MARGIN = { program: 4 / 3, cluster: 5 / 3 }
 const LEAST = { program: 1 / 3, cluster: 1 / 6 }
 /** How many lease durations after a fault each lease is renewed. */
 const RECOVERY = { program: 1 / 2, graceful: 1 / 2, cluster: 2 }
+/** A shorter rest between two blocks may leave no time for an answer from a node. */
+const SHORT_REST_MS = 250
 const ROUNDING_MS = 0.01
 
 interface Setup {
@@ -88,16 +90,11 @@ export class FaultLog {
     })
   }
 
-  /** True if the program has blocked its event loop, and the effects of that could last until `since`. */
-  hadBlock(program: string, since?: Instant): boolean {
-    return this.#blocks(program, since).length > 0
-  }
-
-  /** True if the program has blocked its event loop during an outage or the recovery from it. */
-  hadBlockInOutage(program: string, since?: Instant): boolean {
+  /** True if one block of the program has closely followed another, and the effects could last until `since`. */
+  hadSteps(program: string, since?: Instant): boolean {
     const blocks = this.#blocks(program, since)
-    return this.#recent(program, since).some(({ from, recoveredAt }) =>
-      blocks.some((block) => block.from <= recoveredAt && from <= block.until),
+    return blocks.some(
+      ({ from }, at) => from - (blocks[at - 1]?.until ?? -Infinity) < SHORT_REST_MS,
     )
   }
 

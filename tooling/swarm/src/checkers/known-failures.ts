@@ -7,9 +7,8 @@
 export const LISTED_AT_RELEASE = '0.5.0'
 
 export const KNOWN_FAILURES = {
-  'lock-lost-in-block':
-    'A program loses its locks when it blocks its event loop while a node or a link fails or restarts.',
-  'call-failed-in-block': 'A call fails because its program has blocked its event loop.',
+  'lock-lost-in-steps':
+    'A program that works in synchronous steps, with a few ms between them, can lose its locks, above all in a failover.',
   'orphan-too-many':
     'The first copy of a persistent request reaches its master after the program has failed over and ended.',
   'leave-ends-quorum':

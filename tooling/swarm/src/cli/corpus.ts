@@ -8,6 +8,14 @@ import { forPrograms } from '../schedules/programs/for-programs.ts'
 import { byNameOnly, schedules } from '../schedules/schedules.ts'
 import type { Tally } from './tally.ts'
 
+/**
+ * These draw two to four clients, and so take half the usual time. With one seed, all scripts would have the same
+ * timing and the same workload.
+ */
+const SEEDS = {
+  virtual: [42, 54, 72, 98, 116, 134, 146, 152],
+  programs: [4, 7, 18, 36, 38, 47, 50, 78],
+}
 /** Too few random worlds have these for an average. Each must happen in the corpus. */
 const RARE_COUNTS = [
   'demotions',
@@ -23,15 +31,18 @@ export function corpus(): readonly WorldSpec[] {
   const virtual = [...byNameOnly, ...schedules].map(({ name }) => name)
   const withPrograms = new Set([...forPrograms.map(({ name }) => name), ...sharedScripts])
   return [
-    ...virtual.map((schedule) => ({ seed: seedOf(schedule), schedule })),
-    ...[...withPrograms].map((schedule) => ({ seed: seedOf(schedule), schedule, programs: true })),
+    ...virtual.map((schedule) => ({ seed: seedOf(schedule, 'virtual'), schedule })),
+    ...[...withPrograms].map((schedule) => ({
+      seed: seedOf(schedule, 'programs'),
+      schedule,
+      programs: true,
+    })),
     ...readSavedWorlds().map(specOf),
   ]
 }
 
-/** With one seed, all scripts would draw the same timing and the same clients. */
-function seedOf(schedule: string): number {
-  return 1 + createRandom(schedule).below(1_000)
+function seedOf(schedule: string, clients: keyof typeof SEEDS): number {
+  return createRandom(schedule).pick(SEEDS[clients])
 }
 
 /** What makes a run of the corpus worthless, although no world has failed. */

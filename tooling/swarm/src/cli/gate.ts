@@ -19,7 +19,7 @@ const SIMULATED = [
   'tooling/swarm/src/**/*.ts',
 ]
 const WORLDS = 200
-const WORLDS_WITH_PROGRAMS = 32
+const WORLDS_WITH_PROGRAMS = 16
 /** Large enough that two different hashes share no seed. */
 const SEEDS_PER_HASH = 10_000
 

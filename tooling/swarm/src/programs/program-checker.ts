@@ -205,14 +205,14 @@ export class ProgramChecker {
   #reportLoss(program: string, what: string, error: unknown, since = this.now): void {
     const { faults } = this
     const sentence = `${program} ${what} after ${faults.describe(program, since)}: ${error}`
-    const finding = { checker: 'programs', sentence }
-    if (LockLostError.is(error)) {
-      const known = faults.hadBlockInOutage(program, since) ? 'lock-lost-in-block' : undefined
-      this.#world.report({ ...finding, kind: 'lost-lock', known })
-    } else {
-      const known = faults.hadBlock(program, since) ? 'call-failed-in-block' : undefined
-      this.#world.report({ ...finding, kind: 'failed-call', known })
-    }
+    const isLoss = LockLostError.is(error)
+    const known = isLoss && faults.hadSteps(program, since) ? 'lock-lost-in-steps' : undefined
+    this.#world.report({
+      kind: isLoss ? 'lost-lock' : 'failed-call',
+      checker: 'programs',
+      sentence,
+      known,
+    })
   }
 
   #exceeds({ program, host }: Process, timeoutMs: number, since = this.now): boolean {

@@ -121,11 +121,13 @@ export class Program {
 
   async #stallRepeatedly(process: Process): Promise<void> {
     const { checker, random, stepMs } = this.#setup
+    let forMs = 0
     for (;;) {
       const restMs = stepMs === undefined ? random.below(8_000) : 1 + random.below(10)
-      await delay(restMs, 0, { ref: false })
+      // The rest begins when the last stall has ended.
+      await delay(forMs + restMs, 0, { ref: false })
       if (this.#isEnding || process.isClosed) return
-      const forMs = stepMs ?? random.below(random.pick([300, 3_000, 6_000, 20_000]))
+      forMs = stepMs ?? random.below(random.pick([300, 3_000, 6_000, 20_000]))
       const isPause = stepMs === undefined && checker.mayPause && random.chance(1, 3)
       checker.noteStall(process, isPause ? 'pause' : 'block', forMs)
       process.stall(forMs, random.chance(1, 2))

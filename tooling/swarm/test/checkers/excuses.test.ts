@@ -116,16 +116,18 @@ describe.each([0, 10_000])('with a session timeout of %d ms', (sessionTimeoutMs)
   })
 })
 
+const steps: History = [24_000, 25_305].map((from) => [block, from, 1_300])
+
 test.each<[History, string | undefined]>([
+  [[[crash('n1'), 23_000, Infinity], ...steps], 'lock-lost-in-steps'],
   [
     [
-      [block, 22_000, 7_000],
       [crash('n1'), 23_000, Infinity],
+      [block, 23_000, 7_000],
     ],
-    'lock-lost-in-block',
+    undefined,
   ],
-  [[[block, 22_000, 7_000]], undefined],
-  [[[crash('n1'), 23_000, Infinity]], undefined],
+  [[[block, 23_000, 7_000]], undefined],
 ])('a lock that is lost after %j is the known failure %s', (history, known) => {
   const { excusesLoss, findings } = after(history, { sessionTimeoutMs: 10_000 })
   excusesLoss()

@@ -4,20 +4,24 @@ import { missingRecovery, missingView } from '../../world/conditions.ts'
 import { type Schedule, staged, voters } from '../script/schedule.ts'
 import { rollingRestarts } from './moves.ts'
 
-const MEMBERS = 128
+/** An odd seed has the most members that a cluster may have, which takes minutes. */
+const MEMBERS = { odd: 128, even: 24 }
 const VOTERS = 3
 /** More waves than voters, so that no wave has two of them. */
 const WAVES = 4
 const WAVE_MS = 1_500
 const POLL_MS = 100
 
-/** The largest cluster restarts all its members in waves, with the default timing. That must cost nothing. */
+/** A large cluster restarts all its members in waves, with the default timing. That must cost nothing. */
 export const manyMembers: Schedule = {
   name: 'many-members',
   prepare(drawn) {
     const timing = { ...TIMING_DEFAULT, rho: drawn.timing.rho }
     const options = rollingRestarts.prepare({ ...drawn, timing })
-    const nodes = voters(MEMBERS).map(({ name }, at) => ({ name, votes: at < VOTERS ? 1 : 0 }))
+    const nodes = voters(drawn.seed % 2 === 1 ? MEMBERS.odd : MEMBERS.even).map(({ name }, at) => ({
+      name,
+      votes: at < VOTERS ? 1 : 0,
+    }))
     return {
       ...staged(options, nodes),
       nodeLimits: { sessionLeaseMs: 10_000, drainMs: timing.promiseMs, restartMs: 0 },

@@ -25,6 +25,10 @@ interface Entry extends LoggedFault {
   until: Instant
 }
 
+interface Fault extends Entry {
+  readonly recoveredAt: Instant
+}
+
 interface Outage {
   readonly from: Instant
   until: Instant
@@ -78,12 +82,15 @@ export class FaultLog {
   /** True after an outage that the program's session need not survive, if its effects could last until `since`. */
   exceeds({ program, timeoutMs, host }: Victim, since?: Instant): boolean {
     const { promiseMs } = this.#setup
-    return this.#recent(program, since).some(({ from, until, faults }) => {
-      if (faults.some((one) => one.kind === 'severe' || hits(one, host))) return true
-      const lacksNode = faults.some(({ kind }) => kind === 'one-node' || kind === 'graceful')
-      if (lacksNode && faults.length === 1) return false
-      // The cluster may then need that node's next incarnation, which waits out the last one.
-      if (lacksNode && faults.filter((one) => one.program === undefined).length > 1) return true
+    const isFatal = (one: Entry): boolean => one.kind === 'severe' || hits(one, host)
+    // An absent node costs a program only its failover, so what comes after that is judged by itself.
+    const withFailovers = this.#faultsOf(program).map((one) =>
+      isAbsence(one) && !isFatal(one)
+        ? { ...one, until: one.from, recoveredAt: Math.min(one.recoveredAt, one.from + promiseMs) }
+        : one,
+    )
+    return this.#outagesIn(withFailovers, since).some(({ from, until, faults }) => {
+      if (faults.some(isFatal)) return true
       const scope = scopeOf(faults)
       const toleratedMs = Math.max(timeoutMs - MARGIN[scope] * promiseMs, LEAST[scope] * promiseMs)
       return until - from > toleratedMs + ROUNDING_MS
@@ -95,6 +102,14 @@ export class FaultLog {
     const blocks = this.#blocks(program, since)
     return blocks.some(
       ({ from }, at) => from - (blocks[at - 1]?.until ?? -Infinity) < SHORT_REST_MS,
+    )
+  }
+
+  /** True if a connection of the program has broken during a block, and the effects could last until `since`. */
+  hadCutInBlock(program: string, since?: Instant): boolean {
+    const cuts = this.#entries.filter((one) => one.kind === 'outage' && one.program === program)
+    return this.#blocks(program, since).some((block) =>
+      cuts.some(({ from }) => block.from <= from && from <= block.until),
     )
   }
 
@@ -130,23 +145,39 @@ export class FaultLog {
     )
   }
 
-  #recent(program: string, since: Instant = this.#setup.now()): readonly Outage[] {
-    const { now, promiseMs, reachMs } = this.#setup
+  #recent(program: string, since?: Instant): readonly Outage[] {
+    return this.#outagesIn(this.#faultsOf(program), since)
+  }
+
+  #faultsOf(program: string): readonly Fault[] {
+    const { now, promiseMs } = this.#setup
+    return this.#entries
+      .filter(({ kind }) => kind !== 'revocation' && kind !== 'block')
+      .filter((one) => (one.program ?? program) === program)
+      .map((one) => {
+        const until = Math.min(one.until, now())
+        const recovery = RECOVERY[one.kind === 'graceful' ? one.kind : scopeOf([one])]
+        return { ...one, until, recoveredAt: until + recovery * promiseMs }
+      })
+  }
+
+  #outagesIn(faults: readonly Fault[], since: Instant = this.#setup.now()): readonly Outage[] {
     const outages: Outage[] = []
-    for (const fault of this.#entries) {
-      if (fault.kind === 'revocation' || fault.kind === 'block') continue
-      if ((fault.program ?? program) !== program) continue
-      const [{ from }, until] = [fault, Math.min(fault.until, now())]
+    for (const fault of faults) {
+      const { from, until, recoveredAt } = fault
       if (from > (outages.at(-1)?.recoveredAt ?? -Infinity))
-        outages.push({ from, until, recoveredAt: until, faults: [] })
+        outages.push({ from, until, recoveredAt, faults: [] })
       const last = outages.at(-1) as Outage
       last.faults.push(fault)
       last.until = Math.max(last.until, until)
-      const recovery = RECOVERY[fault.kind === 'graceful' ? fault.kind : scopeOf([fault])]
-      last.recoveredAt = Math.max(last.recoveredAt, until + recovery * promiseMs)
+      last.recoveredAt = Math.max(last.recoveredAt, recoveredAt)
     }
-    return outages.filter(({ recoveredAt }) => since <= recoveredAt + reachMs)
+    return outages.filter(({ recoveredAt }) => since <= recoveredAt + this.#setup.reachMs)
   }
+}
+
+function isAbsence({ kind }: LoggedFault): boolean {
+  return kind === 'one-node' || kind === 'graceful'
 }
 
 function scopeOf(faults: readonly LoggedFault[]): 'program' | 'cluster' {

@@ -9,6 +9,10 @@ export const LISTED_AT_RELEASE = '0.5.0'
 export const KNOWN_FAILURES = {
   'lock-lost-in-steps':
     'A program that works in synchronous steps, with a few ms between them, can lose its locks, above all in a failover.',
+  'lock-lost-in-block':
+    'A program can lose its locks if its connections break while it blocks its event loop.',
+  'unlock-unread':
+    'An unlock rejects with LockLostError, although it has worked, if the program blocks for longer than a lease after it.',
   'orphan-too-many':
     'The first copy of a persistent request reaches its master after the program has failed over and ended.',
   'leave-ends-quorum':

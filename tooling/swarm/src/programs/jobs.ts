@@ -108,12 +108,16 @@ export async function holding(
   entry: Entry<Lock>,
   work: () => Promise<unknown>,
 ): Promise<void> {
-  const { checker } = context
+  const { checker, process } = context
   try {
     await work()
   } finally {
     checker.leave(entry)
-    await unlock(context, entry)
+    const { totalStalledMs } = process
+    await unlock(context, entry).catch((error: unknown) => {
+      checker.noteFailedUnlock(process, error, process.totalStalledMs - totalStalledMs)
+      throw error
+    })
   }
 }
 

@@ -25,6 +25,7 @@ import {
 import { Violation } from '../checkers/checker.ts'
 import { type Claim, conflict } from '../checkers/conflict.ts'
 import type { IsExempt } from '../checkers/exemptions.ts'
+import type { KnownFailure } from '../checkers/known-failures.ts'
 import { grantedTimeoutMs, hasOtherTiming } from '../faults/tolerances.ts'
 import type { World } from '../world/world.ts'
 import { AccessFile } from './access-file.ts'
@@ -96,6 +97,7 @@ export class ProgramChecker {
   /** Maps each request that was overtaken in a queue to the one that overtook it. */
   readonly #passed = new Map<string, string>()
   readonly #judged = new WeakSet<object>()
+  readonly #unreadUnlocks = new WeakSet<object>()
   #written = 0
   #requests = 0
 
@@ -206,13 +208,24 @@ export class ProgramChecker {
     const { faults } = this
     const sentence = `${program} ${what} after ${faults.describe(program, since)}: ${error}`
     const isLoss = LockLostError.is(error)
-    const known = isLoss && faults.hadSteps(program, since) ? 'lock-lost-in-steps' : undefined
     this.#world.report({
       kind: isLoss ? 'lost-lock' : 'failed-call',
       checker: 'programs',
       sentence,
-      known,
+      known: isLoss ? this.#knownCause(program, error, since) : undefined,
     })
+  }
+
+  #knownCause(program: string, loss: LockLostError, since: number): KnownFailure | undefined {
+    if (this.#unreadUnlocks.has(loss)) return 'unlock-unread'
+    if (this.faults.hadSteps(program, since)) return 'lock-lost-in-steps'
+    return this.faults.hadCutInBlock(program, since) ? 'lock-lost-in-block' : undefined
+  }
+
+  /** Call this when an unlock has failed, with the time for which its program has stood still during that call. */
+  noteFailedUnlock({ wasPaused }: Process, error: unknown, stalledMs: number): void {
+    if (LockLostError.is(error) && !wasPaused && stalledMs > this.promiseMs)
+      this.#unreadUnlocks.add(error)
   }
 
   #exceeds({ program, host }: Process, timeoutMs: number, since = this.now): boolean {

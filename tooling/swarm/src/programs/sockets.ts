@@ -289,7 +289,11 @@ export class Socket implements Channel {
     for (const event of events) this.#noteRead(event)
     for (const frame of this.#writer.encode(events)) this.#events?.onFrame(frame)
     if (events.some(({ kind }) => kind === 'closed') && this.#sockets.open.has(this))
-      this.process.after(CLOSING_MS, () => this.cut(undefined))
+      this.process.after(CLOSING_MS, () => {
+        // This is no fault, so it is not logged.
+        this.#connection.cut(undefined)
+        this.#end()
+      })
   }
 
   #noteRead(event: SessionEvent): void {

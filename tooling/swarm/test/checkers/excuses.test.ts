@@ -41,15 +41,25 @@ const ROUTINE: [string, History][] = [
       [crash('n1'), 23_000, Infinity],
     ],
   ],
+  ['two crashes among many nodes', ['n1', 'n2'].map((node) => [crash(node), 27_000, Infinity])],
+  [
+    'a broken connection long after a crash',
+    [
+      [crash('n1'), 21_000, Infinity],
+      [stall, 29_000, 0],
+    ],
+  ],
   ['an outage that is long over', [[network, 0, 3_000]]],
   ['a revocation for another program', [[{ kind: 'revocation', program: 'q' }, 29_000, 0]]],
 ]
-const twoCrashes: History = ['n1', 'n2'].map((node) => [crash(node), 27_000, Infinity])
+const twoCrashes: History = [
+  [crash('n1'), 27_000, Infinity],
+  [{ kind: 'severe', node: 'n2' }, 27_000, Infinity],
+]
 const BEYOND: [string, History][] = [
   ['a long stall', [[stall, 22_000, 7_000]]],
   ['a long outage', [[network, 22_000, 7_000]]],
-  ['two crashes', twoCrashes],
-  ['two restarts at once', ['n1', 'n2'].map((node) => [restart(node), 27_000, 1_000])],
+  ['two crashes among three nodes', twoCrashes],
 ]
 
 function after(history: History, { sessionTimeoutMs = 0, host = '' } = {}) {

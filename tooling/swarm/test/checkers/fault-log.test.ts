@@ -29,7 +29,12 @@ test.each<[string, boolean, ...[LoggedFault, number, number][]]>([
     [block, 8_000, 20_000],
     [network, 28_000, 0],
   ],
-  ['two dead nodes', true, [crash, 0, Infinity], [crash, 20_000, Infinity]],
+  ['a dead node and a later pause', false, [crash, 0, Infinity], [pause, 20_000, 6_000]],
+  ['a dead node and a longer pause', true, [crash, 0, Infinity], [pause, 20_000, 6_100]],
+  ['a pause in a failover', true, [crash, 18_000, Infinity], [pause, 20_000, 3_100]],
+  ['a dead node and a short outage', false, [crash, 0, Infinity], [network, 20_000, 1_000]],
+  ['two dead nodes of many', false, [crash, 0, Infinity], [crash, 20_000, Infinity]],
+  ['a node that the others need', true, [{ kind: 'severe' }, 0, Infinity]],
 ])('%s excuses a loss: %s', (_, isExcused, ...faults) => {
   let now = 0
   const log = new FaultLog({ now: () => now, promiseMs: 3_000, reachMs: 10_000 })

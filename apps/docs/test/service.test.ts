@@ -63,6 +63,7 @@ describe.skipIf(!hasPostgres)('three replicas (skipped without PostgreSQL)', () 
   test('lose no order when one leader is killed, and the next one stopped under load', {
     tags: 'slow',
   }, async () => {
+    const since = Date.now()
     const { database, replicas, leaderAmong, items } = await startService()
     const first = await leaderAmong(replicas)
     first.kill('SIGKILL')
@@ -87,11 +88,10 @@ describe.skipIf(!hasPostgres)('three replicas (skipped without PostgreSQL)', () 
     await Promise.all(load)
     expect(await items()).toBe(added())
 
-    // Each replica has called four times in each period. A run may cross into the next one.
-    const [{ runs, periods }] = await database.sql(`SELECT count(*)::int AS runs,
-      1000 * extract(epoch FROM max(made) - min(made))::float / ${PERIOD_MS} AS periods FROM reports`)
+    // Each replica has called four times in each period. Calls that waited for the cluster run late, and close together.
+    const [{ runs }] = await database.sql('SELECT count(*)::int AS runs FROM reports')
     expect(runs).toBeGreaterThan(1)
-    expect(runs).toBeLessThanOrEqual(periods + 3)
+    expect(runs).toBeLessThanOrEqual((Date.now() - since) / PERIOD_MS + 2)
     const [{ record }] = await database.sql(`SELECT record FROM holdfast WHERE cluster !~ '\\.'`)
     expect(JSON.parse(record).view.members).toEqual([])
   })

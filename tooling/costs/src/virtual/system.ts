@@ -19,7 +19,7 @@ const UPTIME_MS = 1_000_000.5
 
 const draws = new Map<string | undefined, number>()
 
-/** Begins a group of scenarios, whose counts do not depend on the earlier ones. */
+/** Begins a group of scenarios with new random draws and an empty network. The product's modules keep their state. */
 export function resetSystem(): void {
   draws.clear()
   resetNetwork()

@@ -215,6 +215,9 @@ importers:
       '@holdfast/session':
         specifier: workspace:*
         version: link:../../packages/session
+      '@holdfast/transport':
+        specifier: workspace:*
+        version: link:../../packages/transport
       commander:
         specifier: 'catalog:'
         version: 15.1.0
@@ -607,6 +610,9 @@ importers:
       '@holdfast/membership':
         specifier: workspace:*
         version: link:../membership
+      '@holdfast/transport':
+        specifier: workspace:*
+        version: link:../transport
     devDependencies:
       vitest:
         specifier: 'catalog:'

@@ -9,7 +9,6 @@ import tls, { type PeerCertificate } from 'node:tls'
 import { StoreSetupError } from './store.ts'
 
 export { hasRows, type Portable, portable, portableOf, type StoreSpec } from './portable.ts'
-export { isPidFree } from './register/process-ids.ts'
 export { sharedTimeouts } from './shared-timeout.ts'
 
 const FILE_BYTES_MAX = 2 ** 20

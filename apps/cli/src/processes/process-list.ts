@@ -1,6 +1,7 @@
 /** The processes of this machine that this one may see. */
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { attempt, hasProc, readProcess, stateFrom } from '@holdfast/transport/internal/processes'
 
 export interface ListedProcess {
   readonly pid: number
@@ -10,17 +11,15 @@ export interface ListedProcess {
   readonly start: string
   /** True when the process was started with this text in its environment. */
   isMarked(mark: string): boolean
+  /** As `openFileOf`. */
+  openFile(descriptor: number): string | undefined
 }
 
-/** Lists the running processes, without zombies. */
+/** Lists the processes that are not dead. */
 export function listProcesses(): readonly ListedProcess[] {
-  if (process.platform === 'win32') return []
-  return hasProc() ? listByProc() : listByPs()
-}
-
-/** True when the system shows its processes in `/proc`, as Linux does. */
-export function hasProc(): boolean {
-  return readStat('self') !== undefined
+  if (hasProc()) return listByProc()
+  // The `ps` of Linux reads `/proc`, too.
+  return process.platform === 'win32' || process.platform === 'linux' ? [] : listByPs()
 }
 
 /**
@@ -28,9 +27,9 @@ export function hasProc(): boolean {
  * or if the system hides the process.
  */
 export function endOf(pid: number): { readonly signal: number } | undefined {
-  const stat = readStat(String(pid))
+  const stat = readProcess(pid)
   if (stat === undefined) return { signal: 0 }
-  if (stat.state !== 'Z') return undefined
+  if (stat.state !== 'dead') return undefined
   return { signal: stat.waitStatus & 0x7f || fatalSignalOf(pid) }
 }
 
@@ -44,9 +43,9 @@ function fatalSignalOf(pid: number): number {
   return fatal >> 31n === 0n ? 0 : fatal.toString(2).length
 }
 
-/** The target of a process's file descriptor. `undefined` if the system does not expose it. */
-export function openFileOf(pid: number | undefined, descriptor: number): string | undefined {
-  return attempt(() => readlinkSync(`/proc/${pid}/fd/${descriptor}`))
+/** The target of a file descriptor of the process with this folder. `undefined` if the system does not expose it. */
+export function openFileOf(folder: string, descriptor: number): string | undefined {
+  return attempt(() => readlinkSync(`${folder}/fd/${descriptor}`))
 }
 
 /**
@@ -60,54 +59,19 @@ export function startedWith(what: 'cmdline' | 'environ'): readonly Buffer[] {
 function listByProc(): readonly ListedProcess[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
-    .flatMap((name) => {
-      const stat = readStat(name)
-      if (stat === undefined || /[ZX]/.test(stat.state)) return []
-      const isMarked = (mark: string): boolean =>
-        read(`/proc/${name}/environ`)?.includes(mark) === true
-      return [
-        { pid: Number(name), parent: stat.parent, group: stat.group, start: stat.start, isMarked },
-      ]
+    .map(Number)
+    .flatMap((pid) => {
+      const stat = readProcess(pid)
+      if (stat === undefined || stat.state === 'dead') return []
+      const { parent, group, start, folder } = stat
+      const isMarked = (mark: string): boolean => read(`${folder}/environ`)?.includes(mark) === true
+      const openFile = (descriptor: number): string | undefined => openFileOf(folder, descriptor)
+      return [{ pid, parent, group, start, isMarked, openFile }]
     })
-}
-
-interface Stat {
-  readonly state: string
-  readonly parent: number
-  readonly start: string
-  readonly group: number
-  /** As `waitpid` gives it. */
-  readonly waitStatus: number
-}
-
-function readStat(process: string): Stat | undefined {
-  // Node.js reads UTF-8 without a buffer of 64 KiB for each file.
-  const text = attempt(() => readFileSync(`/proc/${process}/stat`, 'utf8'))
-  if (text === undefined) return undefined
-  // The name before these fields is in parentheses, and may itself have some.
-  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
-  const [state = '', parent, group] = fields
-  const start = fields[19] ?? ''
-  return {
-    state,
-    start,
-    parent: Number(parent),
-    group: Number(group),
-    waitStatus: Number(fields[49]),
-  }
 }
 
 function read(path: string): Buffer | undefined {
   return attempt(() => readFileSync(path))
-}
-
-/** `undefined` when the process has ended, or belongs to another user. */
-function attempt<Result>(look: () => Result): Result | undefined {
-  try {
-    return look()
-  } catch {
-    return undefined
-  }
 }
 
 /** Lists processes on systems without `/proc`. There `ps` has no common way to show their environments. */
@@ -115,15 +79,18 @@ function listByPs(): readonly ListedProcess[] {
   // POSIX lets `ps` take all text after a `=` as the heading, so each column has its own flag.
   const columns = ['pid', 'ppid', 'pgid', 'stat', 'lstart'].flatMap((name) => ['-o', `${name}=`])
   const { stdout, pid: own } = spawnSync('ps', ['-A', ...columns])
+  // Here the state is that of the whole process, as if it had one thread.
+  const isDead = (state: string): boolean => stateFrom(state.charAt(0), 1) === 'dead'
   return (stdout?.toString('latin1') ?? '')
     .split('\n')
     .map((line) => line.trim().split(/\s+/))
-    .filter(([pid, , , state = 'Z']) => Number(pid) !== own && !state.startsWith('Z'))
+    .filter(([pid, , , state]) => Number(pid) !== own && state && !isDead(state))
     .map(([pid, parent, group, , ...start]) => ({
       pid: Number(pid),
       start: start.join(' '),
       parent: Number(parent),
       group: Number(group),
       isMarked: () => false,
+      openFile: () => undefined,
     }))
 }

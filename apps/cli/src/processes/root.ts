@@ -12,7 +12,8 @@ import { Socket } from 'node:net'
 import { constants } from 'node:os'
 import { isatty } from 'node:tty'
 import { parentPort, Worker, workerData } from 'node:worker_threads'
-import { endOf, hasProc, listProcesses, openFileOf } from './process-list.ts'
+import { hasProc } from '@holdfast/transport/internal/processes'
+import { endOf, listProcesses, openFileOf } from './process-list.ts'
 
 /**
  * The file descriptor of the inherited pipe. It is high because scripts use low ones for their own files, and
@@ -20,8 +21,13 @@ import { endOf, hasProc, listProcesses, openFileOf } from './process-list.ts'
  */
 export const PIPE = 100
 
-/** The exit codes of a shell. The thread and the guard load this file without flags, so it imports no other package. */
+/** The exit codes of a shell. The thread loads this file, and should load little else. */
 const EXIT = { ok: 0, failed: 1, notFound: 127, signalled: 128 } as const
+
+/** The flags with which a thread or a process loads these files. The tests run the sources. */
+export const RUNTIME_FLAGS: string[] = import.meta.url.endsWith('.ts')
+  ? ['--conditions=@holdfast/source']
+  : []
 
 export interface Launch {
   readonly command: readonly string[]
@@ -57,8 +63,8 @@ async function startInThread(launch: Launch, assertMayStart: () => void): Promis
   const gate = new Int32Array(new SharedArrayBuffer(4))
   const thread = new Worker(new URL(import.meta.url), {
     workerData: { launch, gate, cwd: leaveDeletedDirectory() },
-    // Without flags and variables the thread does not run the preloads of `NODE_OPTIONS` again.
-    execArgv: [],
+    // Without the user's flags and variables the thread does not run the preloads of `NODE_OPTIONS` again.
+    execArgv: RUNTIME_FLAGS,
     env: {},
     // The default reserves more address space than `ulimit -v` may allow.
     resourceLimits: { codeRangeSizeMb: 16 },
@@ -139,7 +145,8 @@ async function startHere(
   })
   const { pid } = child
   if (pid === undefined) throw (await once(child, 'error'))[0]
-  return { pid, pipe: openFileOf(pid, PIPE), code: codeOf(child), pipeEnd: endOfPipe(child) }
+  const pipe = hasProc() ? openFileOf(`/proc/${pid}`, PIPE) : undefined
+  return { pid, pipe, code: codeOf(child), pipeEnd: endOfPipe(child) }
 }
 
 function codeOf(child: ChildProcess): Promise<number> {

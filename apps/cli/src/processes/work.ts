@@ -18,8 +18,8 @@ import { Socket } from 'node:net'
 import { join } from 'node:path'
 import type { Writable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
-import { listProcesses, openFileOf } from './process-list.ts'
-import { type Launch, PIPE, startRoot } from './root.ts'
+import { listProcesses } from './process-list.ts'
+import { type Launch, PIPE, RUNTIME_FLAGS, startRoot } from './root.ts'
 
 /** The variable with the marks of all enclosing commands, since `holdfast run` may be nested. */
 const VARIABLE = 'HOLDFAST_RUN'
@@ -105,7 +105,7 @@ export async function startProcessTree(
 /** A system without `/bin/sh` gets no guard. On Windows, Node.js itself takes the root with it. */
 export function startGuard(mark: string): ChildProcessByStdio<Writable, null, null> {
   const code = 'import(process.argv[1]).then((work) => work.killWork(...process.argv.slice(2)))'
-  const node = [process.execPath, '-e', code, import.meta.url, mark]
+  const node = [process.execPath, ...RUNTIME_FLAGS, '-e', code, import.meta.url, mark]
   // It must outlast a signal to each process, as from a supervisor or an enclosing `run`.
   const script = `trap '' HUP INT QUIT TERM; set -f; signs=; while read line; do signs=$line; done; exec "$@" $signs`
   const guard = spawn('/bin/sh', ['-c', script, 'holdfast-guard', ...node], {
@@ -165,8 +165,9 @@ function findProcesses({ mark, pipe, root, seen }: TreeClues): readonly number[]
   const found = new Set([process.pid, ...root])
   // An older process has inherited neither pipe nor mark. The times of `ps` are no numbers, and exclude none.
   const ownStart = Number(all.find(({ pid }) => pid === process.pid)?.start)
-  for (const { pid, start, isMarked } of all.filter((one) => !(Number(one.start) < ownStart))) {
-    const hasPipe = pipe.startsWith('socket:') && openFileOf(pid, PIPE) === pipe
+  const younger = all.filter(({ start }) => !(Number(start) < ownStart))
+  for (const { pid, start, isMarked, openFile } of younger) {
+    const hasPipe = pipe.startsWith('socket:') && openFile(PIPE) === pipe
     if (hasPipe || seen.get(pid) === start || isMarked(mark)) found.add(pid)
   }
   let count = 0

@@ -1,4 +1,5 @@
 /** A node on a store may listen on any port, so it leaves a file by which its user's commands find it. */
+import { isPidFree } from '@holdfast/transport/internal/processes'
 import { clearInterval, setInterval } from '@holdfast/transport/timers'
 import { loopbackPort, publishNodeFile, readNodeFiles } from '@holdfast/transport-ws/internal'
 import type { NodeOptions } from '../options/options.ts'
@@ -49,15 +50,15 @@ export async function publishLocalNode(
   return withdraw
 }
 
-/** The nodes of this user whose process exists. */
+/** The nodes of this user whose process is not dead. */
 export async function localNodes(): Promise<readonly LocalNode[]> {
   return (await readNodeFiles()).flatMap((text) => {
     try {
       const node: LocalNode = JSON.parse(text)
-      process.kill(node.pid, 0)
+      if (!Number.isInteger(node.pid) || isPidFree(node.pid)) return []
       return loopbackPort(node.address) === undefined ? [] : [node]
     } catch {
-      // The process is gone, or the file is damaged.
+      // The file is damaged.
       return []
     }
   })

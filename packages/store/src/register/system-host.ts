@@ -6,11 +6,11 @@ import { connect, createServer, type Server } from 'node:net'
 import { hostname, tmpdir, uptime } from 'node:os'
 import { join } from 'node:path'
 import type { Host } from '@holdfast/membership/internal'
+import { isPidFree } from '@holdfast/transport/internal/processes'
 import { hasRows } from '../portable.ts'
 import type { Store } from '../store.ts'
 import { type KeyPair, newKeyPair } from './peer-keys.ts'
 import { ignoringErrors, PrivateDirectory } from './private-directory.ts'
-import { isPidFree } from './process-ids.ts'
 
 const SHARED_MEMORY = '/dev/shm'
 const TMPFS_MAGIC = 0x01021994

@@ -96,7 +96,12 @@ export const matrix: Readonly<Record<string, Allowance>> = {
     registry: [],
     testing: ['node'],
   },
-  'packages/store': { workspace: ['membership'], registry: [], peers: { vitest: 'conformance' } },
+  'packages/store': {
+    workspace: ['membership', 'transport'],
+    subpathsOnly: { transport: ['internal/processes'] },
+    registry: [],
+    peers: { vitest: 'conformance' },
+  },
   'packages/store-postgres': {
     workspace: ['store'],
     registry: [],

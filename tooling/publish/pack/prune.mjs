@@ -10,7 +10,7 @@ import { run } from './packages.mjs'
 /** A thread or a process starts from each of these files, so they stay, with all that they import. */
 const STARTED_BY_PATH = [
   './node_modules/@holdfast/cli/dist/processes/root.js',
-  './node_modules/@holdfast/cli/dist/processes/work.js',
+  './node_modules/@holdfast/cli/dist/processes/guard-process.js',
 ]
 const CONSOLE = 'node_modules/@holdfast/console/dist'
 /** Node.js and a user's bundler may choose different builds of a library. */

@@ -4,7 +4,7 @@
  */
 import type { LockReport } from '@holdfast/client'
 import { sessionOf } from '@holdfast/console/internal'
-import { signalEach } from '../processes/work.ts'
+import { signalEach } from '../processes/tree-search.ts'
 import type { ObservedLock } from './observed-lock.ts'
 import type { Puppet, PuppetOptions } from './puppet.ts'
 import type { Rival } from './rival.ts'

@@ -6,7 +6,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { setTimeout as delay, setImmediate as turn } from 'node:timers/promises'
 import { listProcesses } from '../processes/process-list.ts'
-import { signalEach } from '../processes/work.ts'
+import { signalEach } from '../processes/tree-search.ts'
 import { ObservedLock } from './observed-lock.ts'
 
 const OUTPUT_KEPT = 600

@@ -5,8 +5,10 @@ import { tmpdir } from 'node:os'
 import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Cluster, LockReport } from '@holdfast/client'
+import { startGuard } from '../processes/guard.ts'
 import { listProcesses } from '../processes/process-list.ts'
-import { signalEach, startGuard } from '../processes/work.ts'
+import { RUNTIME_FLAGS } from '../processes/root.ts'
+import { signalEach } from '../processes/tree-search.ts'
 import {
   type AgentRoute,
   Agents,
@@ -52,7 +54,6 @@ export interface Stage extends ChildAgents, AsyncDisposable {
 }
 
 const COMMAND = fileURLToPath(new URL(`../main${extname(import.meta.url)}`, import.meta.url))
-const RUNTIME_FLAGS = COMMAND.endsWith('.ts') ? ['--conditions=@holdfast/source'] : []
 const NODE_FLAGS = ['--http-port', '0']
 
 /**
@@ -74,10 +75,11 @@ export async function startStage({ nodeFlags = [], signal }: StageOptions = {}):
     // On graceful shutdown a node removes the token file that it wrote for local clients.
     await Promise.all([cluster?.close(), nodes?.local.end()])
     killMarked(mark)
-    guard.kill('SIGKILL')
+    guard.end()
     await rm(folder, { recursive: true, force: true, maxRetries: 3 })
   }
   try {
+    await guard.ready
     const launch = { command: COMMAND, runtimeFlags: RUNTIME_FLAGS, folder, moreVariables }
     nodes = await StageNodes.start({ ...launch, moreFlags: [...NODE_FLAGS, ...nodeFlags] }, ended)
     await nodes.agreed()

@@ -1,6 +1,6 @@
 /** The processes of this machine that this one may see. */
 import { spawnSync } from 'node:child_process'
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 import { attempt, hasProc, readProcess, stateFrom } from '@holdfast/transport/internal/processes'
 
 export interface ListedProcess {
@@ -11,8 +11,8 @@ export interface ListedProcess {
   readonly start: string
   /** True when the process was started with this text in its environment. */
   isMarked(mark: string): boolean
-  /** As `openFileOf`. */
-  openFile(descriptor: number): string | undefined
+  /** As `procFileAt`, for one of its file descriptors. */
+  procFile(descriptor: number): string | undefined
 }
 
 /** Lists the processes that are not dead. */
@@ -43,9 +43,10 @@ function fatalSignalOf(pid: number): number {
   return fatal >> 31n === 0n ? 0 : fatal.toString(2).length
 }
 
-/** The target of a file descriptor of the process with this folder. `undefined` if the system does not expose it. */
-export function openFileOf(folder: string, descriptor: number): string | undefined {
-  return attempt(() => readlinkSync(`${folder}/fd/${descriptor}`))
+/** The identity of the file of `/proc` to which such a link leads. Other files are not touched, which could block. */
+export function procFileAt(link: string): string | undefined {
+  const stats = attempt(() => readlinkSync(link).startsWith('/proc/') && statSync(link))
+  return stats ? `${stats.dev}:${stats.ino}` : undefined
 }
 
 /**
@@ -65,8 +66,8 @@ function listByProc(): readonly ListedProcess[] {
       if (stat === undefined || stat.state === 'dead') return []
       const { parent, group, start, folder } = stat
       const isMarked = (mark: string): boolean => read(`${folder}/environ`)?.includes(mark) === true
-      const openFile = (descriptor: number): string | undefined => openFileOf(folder, descriptor)
-      return [{ pid, parent, group, start, isMarked, openFile }]
+      const procFile = (at: number): string | undefined => procFileAt(`${folder}/fd/${at}`)
+      return [{ pid, parent, group, start, isMarked, procFile }]
     })
 }
 
@@ -91,6 +92,6 @@ function listByPs(): readonly ListedProcess[] {
       parent: Number(parent),
       group: Number(group),
       isMarked: () => false,
-      openFile: () => undefined,
+      procFile: () => undefined,
     }))
 }

@@ -13,13 +13,15 @@ import { constants } from 'node:os'
 import { isatty } from 'node:tty'
 import { parentPort, Worker, workerData } from 'node:worker_threads'
 import { hasProc } from '@holdfast/transport/internal/processes'
-import { endOf, listProcesses, openFileOf } from './process-list.ts'
+import { endOf, listProcesses } from './process-list.ts'
 
 /**
  * The file descriptor of the inherited pipe. It is high because scripts use low ones for their own files, and
  * Node.js closes the low ones when it spawns a process.
  */
-export const PIPE = 100
+const PIPE = 100
+/** The next descriptor, which has the inherited marker file. */
+export const MARKER: number = PIPE + 1
 
 /** The exit codes of a shell. The thread loads this file, and should load little else. */
 const EXIT = { ok: 0, failed: 1, notFound: 127, signalled: 128 } as const
@@ -34,12 +36,15 @@ export interface Launch {
   readonly environment: NodeJS.ProcessEnv
 }
 
+export interface RootLaunch extends Launch {
+  /** The descriptor of the marker file in this process. */
+  readonly marker: number | undefined
+}
+
 export interface Root {
   readonly pid: number
   /** The negative pid that signals the root's process group, if it has its own. */
   readonly group?: number
-  /** The system's name for the pipe that the root has inherited. */
-  readonly pipe: string | undefined
   /** Resolves with the exit code, or with 128 plus the number of the signal that ended the root. */
   readonly code: Promise<number>
   /** Resolves when no process has the pipe any more. */
@@ -50,7 +55,10 @@ export interface Root {
  * Starts the command with the input and output of this process. Rejects when it cannot be started, or with the error
  * of `assertMayStart`, which runs after the slow preparations.
  */
-export async function startRoot(launch: Launch, assertMayStart: () => void): Promise<Root> {
+export async function startRoot(
+  launch: RootLaunch,
+  assertMayStart: () => Promise<void>,
+): Promise<Root> {
   if (hasProc()) return await startInThread(launch, assertMayStart)
   // Without a process list, only a process group can reach the descendants. But a new group would lose the
   // terminal.
@@ -59,7 +67,10 @@ export async function startRoot(launch: Launch, assertMayStart: () => void): Pro
   return detached ? { ...root, group: -root.pid } : root
 }
 
-async function startInThread(launch: Launch, assertMayStart: () => void): Promise<Root> {
+async function startInThread(
+  launch: RootLaunch,
+  assertMayStart: () => Promise<void>,
+): Promise<Root> {
   const gate = new Int32Array(new SharedArrayBuffer(4))
   const thread = new Worker(new URL(import.meta.url), {
     workerData: { launch, gate, cwd: leaveDeletedDirectory() },
@@ -75,13 +86,13 @@ async function startInThread(launch: Launch, assertMayStart: () => void): Promis
   const next = async <Message>(): Promise<Message> => (await messages.next()).value?.[0]
   await next<'ready'>()
   try {
-    assertMayStart()
+    await assertMayStart()
   } catch (error) {
     await thread.terminate()
     throw error
   }
   thread.postMessage('start')
-  const { pid, pipe } = await next<Pick<Root, 'pid' | 'pipe'>>()
+  const pid = await next<number>()
   const code = signalThatEnds(pid).then(async (signal) => {
     Atomics.store(gate, 0, 1)
     Atomics.notify(gate, 0)
@@ -89,7 +100,7 @@ async function startInThread(launch: Launch, assertMayStart: () => void): Promis
     thread.unref()
     return reported === EXIT.ok && signal !== 0 ? EXIT.signalled + signal : reported
   })
-  return { pid, pipe, code, pipeEnd: code.then(next) }
+  return { pid, code, pipeEnd: code.then(next) }
 }
 
 /**
@@ -106,9 +117,9 @@ function leaveDeletedDirectory(): string | undefined {
 async function runThread(): Promise<void> {
   parentPort?.postMessage('ready')
   await new Promise((resolve) => parentPort?.once('message', resolve))
-  const { pid, pipe, code, pipeEnd } = await startHere(workerData.launch, { cwd: workerData.cwd })
+  const { pid, code, pipeEnd } = await startHere(workerData.launch, { cwd: workerData.cwd })
   parentPort?.ref()
-  parentPort?.postMessage({ pid, pipe })
+  parentPort?.postMessage(pid)
   Atomics.wait(workerData.gate, 0, 0)
   parentPort?.postMessage(await code)
   parentPort?.postMessage(await pipeEnd)
@@ -129,24 +140,23 @@ function signalThatEnds(pid: number): Promise<number> {
 }
 
 async function startHere(
-  { command, environment }: Launch,
+  { command, environment, marker }: RootLaunch,
   more: SpawnOptions,
-  assertMayStart?: () => void,
+  assertMayStart?: () => Promise<void>,
 ): Promise<Root> {
   const [file = '', ...rest] = command
   // Windows starts a script such as `npm.cmd` only through cmd.exe, which has its own rules for quotes.
   const start = process.platform === 'win32' ? (await import('cross-spawn')).spawn : spawn
   const unused = Array.from({ length: PIPE - 3 }, () => 'ignore' as const)
-  assertMayStart?.()
+  await assertMayStart?.()
   const child = start(file, rest, {
-    stdio: ['inherit', 'inherit', 'inherit', ...unused, 'pipe'],
+    stdio: ['inherit', 'inherit', 'inherit', ...unused, 'pipe', marker ?? 'ignore'],
     env: environment,
     ...more,
   })
   const { pid } = child
   if (pid === undefined) throw (await once(child, 'error'))[0]
-  const pipe = hasProc() ? openFileOf(`/proc/${pid}`, PIPE) : undefined
-  return { pid, pipe, code: codeOf(child), pipeEnd: endOfPipe(child) }
+  return { pid, code: codeOf(child), pipeEnd: endOfPipe(child) }
 }
 
 function codeOf(child: ChildProcess): Promise<number> {

@@ -195,7 +195,7 @@ test('the lock is free when the last process has ended, and the exit code is tha
 
 test('a process counts that has left its terminal, its parent and the pipe', async () => {
   const daemon = `
-    require('fs').closeSync(100)
+    for (const inherited of [100, 101]) require('fs').closeSync(inherited)
     const child = require('child_process').spawn('sleep', ['600'], { detached: true, stdio: 'ignore' })
     console.log(String(child.pid))
     child.unref()`

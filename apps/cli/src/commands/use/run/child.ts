@@ -3,7 +3,7 @@ import { LockLostError } from '@holdfast/client'
 import { EXIT } from '../../../io/exit-code.ts'
 import type { Launch } from '../../../processes/root.ts'
 import { type ProcessTree, startProcessTree } from '../../../processes/work.ts'
-import { type EndingOptions, endWithinLease } from './lease.ts'
+import { type EndingOptions, endWithinLease, firstDeadline } from './lease.ts'
 import { forwardSignals, startWitness } from './signals.ts'
 
 /** After this time the user learns which processes still keep the lock, in ms. */
@@ -31,7 +31,7 @@ export interface ChildOptions extends Launch, EndingOptions {
 export async function runChild(options: ChildOptions): Promise<number> {
   const { lock, leavesRunning } = options
   const witness = startWitness()
-  const starting = startProcessTree(options, () => lock.assertHeld(), witness.pid).catch(
+  const starting = startProcessTree(options, () => firstDeadline(lock), witness.pid).catch(
     (error: NodeJS.ErrnoException) => error,
   )
   const stopForwarding = forwardSignals(starting, witness)

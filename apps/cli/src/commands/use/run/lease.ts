@@ -2,7 +2,8 @@
  * Ends the command of `holdfast run` while its lease still keeps others away.
  *
  * Invariant: SIGKILL precedes the end of the lease. So the time between SIGTERM and SIGKILL is a part of the
- * lease: its last part when it is not renewed, and its remainder at a revocation.
+ * lease: its last part when it is not renewed, and its remainder at a revocation. The guard knows the
+ * same deadline, so this holds whatever keeps this event loop from running.
  */
 import { type Cluster, type Lock, LockLostError } from '@holdfast/client'
 import { leaseRangeOf, type Session, systemClock } from '@holdfast/client/internal'
@@ -26,7 +27,7 @@ export interface EndingOptions {
   readonly lock: Lock
   /** The time between SIGTERM and SIGKILL, in ms. `undefined`: only what a revocation leaves. */
   readonly graceMs: number | undefined
-  /** Called once the command is dead or killed, because a write to a full pipe would hold up the kill. */
+  /** Called once the command is dead or killed. */
   readonly onLost: (loss: LockLostError) => void
 }
 
@@ -50,6 +51,17 @@ export async function graceRefusal(
   return `--grace ${graceMs}ms is above half of the lease of ${leaseMs} ms, within which the command must end: give at most ${Math.floor(leaseMs / 2)}ms`
 }
 
+/** When a command that starts now must be killed. Throws `LockLostError` if it must not start. */
+export function firstDeadline(lock: Lock): number {
+  lock.assertHeld()
+  const endsAt = leaseEndOf(lock)
+  return endsAt - killMsOf(endsAt - systemClock().now())
+}
+
+function killMsOf(leaseMs: number): number {
+  return Math.min(KILL_MS, leaseMs * KILL_PART)
+}
+
 export function endWithinLease(
   work: ProcessTree,
   { lock, graceMs, onLost }: EndingOptions,
@@ -69,15 +81,18 @@ export function endWithinLease(
     tell()
     if (lock.signal.aborted && now > killAt + KILLED_MS) over.resolve()
   }
-  /** Sends the signal that is due, and returns the time of the next one. */
+  /** Sends the signal that is due, and returns the time of the next step. */
   const step = (now: number): number => {
-    const endsAt = Math.max(now, leaseEndOf(lock))
-    leaseMs = Math.max(leaseMs, endsAt - now)
-    const killMs = Math.min(KILL_MS, leaseMs * KILL_PART)
+    const leaseEnd = Math.max(now, leaseEndOf(lock))
+    leaseMs = Math.max(leaseMs, leaseEnd - now)
+    const killMs = killMsOf(leaseMs)
+    // A renewal that the guard hears of too late does not count.
+    const endsAt = work.setDeadline(leaseEnd - killMs) ? leaseEnd : now
     if (killAt === Infinity) {
       const spareMs = Math.max(leaseMs / 2, leaseMs - RENEWAL_MS)
       const termAt = endsAt - Math.min((graceMs ?? 0) + killMs, spareMs)
-      if (!lock.signal.aborted && now < termAt) return termAt
+      // Ever shorter steps tell the guard of a renewal at the last moment.
+      if (!lock.signal.aborted && now < termAt) return (now + termAt) / 2
       untold = lossOf(lock, now)
       killAt = now + (graceMs ?? leaseMs)
       // A stopped process would not handle SIGTERM until continued.

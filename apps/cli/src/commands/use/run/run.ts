@@ -15,6 +15,7 @@ import { visible } from '@holdfast/session/internal'
 import type { Access } from '../../../access/access.ts'
 import { EXIT, ExitError } from '../../../io/exit-code.ts'
 import { typedName } from '../../../io/format-lock.ts'
+import { unblockOutput } from '../../../io/non-blocking-output.ts'
 import type { Terminal } from '../../../io/terminal.ts'
 import { delay } from '../../../io/timer.ts'
 import { printExitError } from '../../../io/warning.ts'
@@ -38,6 +39,8 @@ export interface RunRequest {
 /** Resolves with the exit code. */
 export async function run(request: RunRequest): Promise<number> {
   const { command, flags, access, terminal } = request
+  // Invariant: no write blocks the event loop, on which the command must be ended.
+  unblockOutput()
   const launch = withExactBytes(command, (sentence) =>
     terminal.tell(sentence, { event: 'warning' }),
   )

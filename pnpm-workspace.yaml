@@ -22,10 +22,12 @@ catalog:
   cross-spawn: 8.0.0
   dd-trace: 6.24.0
   docsify: 5.1.0
+  drizzle-orm: 0.45.4
   esbuild: 0.28.2
   etcd3: 1.1.2
   get-port: 7.2.0
   ioredis: 6.2.0
+  kysely: 0.29.10
   lit-html: 3.3.3
   markdown-table: 3.1.0
   node-zookeeper-client: 1.1.3

@@ -105,7 +105,7 @@ export const matrix: Readonly<Record<string, Allowance>> = {
   'packages/store-postgres': {
     workspace: ['store'],
     registry: [],
-    testing: ['servers'],
+    testing: ['primitives', 'servers'],
     peers: { pg: 'driver' },
   },
   'packages/store-etcd': { workspace: ['store'], registry: [], testing: ['servers'] },

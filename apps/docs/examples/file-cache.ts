@@ -17,16 +17,21 @@ function versions(): bigint[] {
   return names.map(BigInt).sort((a, b) => (a > b ? -1 : 1))
 }
 
+function save(text: string, token: bigint): void {
+  writeFileSync(`${folder}/${token}.new`, text)
+  renameSync(`${folder}/${token}.new`, `${folder}/${token}`)
+  for (const old of versions().filter((version) => version < token)) rmSync(`${folder}/${old}`)
+}
+
 const notes = lockedCache(cluster.lockspace('files'), folder, {
-  load() {
+  load({ token }) {
     const [newest] = versions()
-    return { text: newest === undefined ? '' : readFileSync(`${folder}/${newest}`, 'utf8') }
+    const text = newest === undefined ? '' : readFileSync(`${folder}/${newest}`, 'utf8')
+    // From now on, a late save of an earlier holder does not count.
+    if (token !== undefined) save(text, token)
+    return { text }
   },
-  flush({ text }, { token }) {
-    writeFileSync(`${folder}/${token}.new`, text)
-    renameSync(`${folder}/${token}.new`, `${folder}/${token}`)
-    for (const old of versions().filter((version) => version < token)) rmSync(`${folder}/${old}`)
-  },
+  flush: ({ text }, { token }) => save(text, token),
 })
 
 for await (const line of createInterface({ input: process.stdin })) {

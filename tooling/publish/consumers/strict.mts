@@ -1,7 +1,7 @@
 // Compiles under `strict` with `skipLibCheck: false`.
 import { connect, type Lock, type AcquireOptions, type LockBody, type Lockspace, type Name } from '@holdfast/client'
 import { fileLocks } from '@holdfast/client/files'
-import { type Semaphore, semaphore } from '@holdfast/client/recipes'
+import { type LockedCache, type Semaphore, semaphore } from '@holdfast/client/recipes'
 import { testCluster } from '@holdfast/client/testing'
 import { webLocks } from '@holdfast/client/web-locks'
 import { createNode } from '@holdfast/node'
@@ -20,6 +20,20 @@ export async function takeAll(): Promise<bigint | undefined> {
   // @ts-expect-error A reader has no token.
   await space.request('name', { mode: 'PR' }, (held): bigint => held.token)
   return lock.token
+}
+
+export async function readOnly(cache: LockedCache<{ n: number; list: number[]; map: Map<string, { at: Date }>; any: unknown }>): Promise<Date | undefined> {
+  const value = await cache.read((all) => all)
+  // @ts-expect-error A read cannot change the value.
+  value.n = 1
+  // @ts-expect-error Nor a list in it.
+  value.list.push(1)
+  // @ts-expect-error Nor a map.
+  value.map.clear()
+  // @ts-expect-error Nor what is in that.
+  for (const item of value.map.values()) item.at = new Date()
+  await cache.write(({ list }) => list.push(1))
+  return value.map.get('a')?.at
 }
 
 // Stubs as a test for 0.2.0 may have them.

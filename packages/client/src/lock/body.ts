@@ -40,9 +40,11 @@ export function lossOf(granted: Lock): LockLostError | undefined {
 export function resultUnlessLost<Result>(result: Result, lock: Lock): Result {
   const lost = lossOf(lock)
   if (lost === undefined) return result
+  // Invariant: each call has its own error. Several bodies may share a lock, and so its loss.
+  const own = copyOfLoss(lost, { hasResult: true })
   // Loggers print enumerable properties, and a result may be large or secret.
-  Object.defineProperty(lost, 'result', { value: result, configurable: true })
-  throw withCallerStack(Object.assign(lost, { hasResult: true }))
+  Object.defineProperty(own, 'result', { value: result, configurable: true })
+  throw withCallerStack(own)
 }
 
 /** Turns an abort error from the callback (body) that ran under a lost lock into its `LockLostError`. */

@@ -187,11 +187,15 @@ const KEEP_OPTIONS: ReadonlySet<string> = new Set<keyof AcquireOptions>([
   'noDeadlockWait',
 ])
 
+/** Marks the options of a recipe that ends its use with a real unlock. No later use gets an old value block then. */
+export const KEEPS_ONE_USE: unique symbol = Symbol.for('holdfast.keepsOneUse')
+
 /** Throws `TypeError` for options that a kept lock cannot have. */
 export function checkKeep(options: AcquireOptions, owner: string | undefined): void {
   if (owner !== undefined) throw new TypeError('keep does not go with owner')
   for (const option in options) {
     if (option === 'keep' || KEEP_OPTIONS.has(option)) continue
+    if (option === 'useValue' && KEEPS_ONE_USE in options) continue
     const isGiven = options[option as keyof AcquireOptions] !== undefined
     if (isGiven) throw new TypeError(`keep does not go with ${option}`)
   }

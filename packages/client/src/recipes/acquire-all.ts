@@ -60,7 +60,7 @@ export interface LockSet extends AsyncDisposable {
 
 /**
  * Waits until all locks are held. `timeoutMs` limits the whole wait. Rejects like `acquire`, and then holds no
- * lock. It also rejects when one lock is lost during the wait for the others.
+ * lock. It also rejects when one lock is lost during the wait for the others. It locks in the order of `requestAll`.
  */
 export function acquireAll(
   lockspace: Lockspace,
@@ -195,6 +195,9 @@ async function unlockAll(held: ReadonlyMap<string, Lock>): Promise<void> {
 /**
  * Runs `body` under all the locks, and resolves with its result. Rejects with the error of `body`, or with
  * `LockLostError` when a lock was lost meanwhile.
+ *
+ * It locks in ascending order of the names' bytes, in UTF-8, so `page/10` comes before `page/2`. Code that takes some of
+ * these locks one by one must keep that order, or it can deadlock with this call.
  */
 export function requestAll<Result>(
   lockspace: Lockspace,

@@ -5,6 +5,7 @@
  *     nothing ──write: load─► EX ──another program writes: flush, drop────────► nothing
  *                             EX ──another program reads: flush───────────────► PR
  *
+ * A read may have to load under EX first, to fence off a late flush (`cache-lock.ts`).
  * Only with `writeBack` do those flushes have work. Otherwise each write flushes in its turn, or drops the value.
  *
  * Invariant: each step runs with exclusive access to the local queue. So `load`, `flush` and `drop` overlap neither
@@ -30,13 +31,18 @@ import type { AcquireOptions } from '../lock/request-options.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import type { Drain } from '../manager/drain.ts'
 import { beginTask, enclosingTasks, endTask, type Task } from '../session/running-tasks.ts'
+import { acquireForLoad, FENCED, isFenced, takeNewToken, unlock } from './cache-lock.ts'
 import { flushAtSignal } from './flush-at-signal.ts'
 import { type Access, LocalQueue } from './local-queue.ts'
 import { runInsideRecipe, waitUnlessSelfBlocked } from './nested-calls.ts'
+import { waitVisibly } from './visible-wait.ts'
 
 /** The lock of a cache, as `load` and `flush` see it. */
 export interface CacheGrant<Token = bigint> {
-  /** The fencing token, which stays the same until the cache gives up its write lock. A load for a read has none. */
+  /**
+   * The fencing token. The store must record it, also in a load, and refuse a lower one. Several flushes may have the
+   * same. A load for a read has one only if an earlier flush may still be under way.
+   */
   readonly token: Token
   /** Aborts when the lock is lost. A `close` does not abort it. */
   readonly signal: AbortSignal
@@ -63,6 +69,10 @@ interface Entry<Value> {
   readonly record: LockRecord
   readonly signal: AbortSignal
   readonly value: Value
+  /** Present while a flush or a `drop` is due. A store may refer to its cache, which must not stay reachable by that. */
+  store: CacheStore<Value> | undefined
+  /** The token of a flush that has failed, and may still land. The store has not seen a higher one since. */
+  tokenInDoubt?: bigint | undefined
   /** With `writeBack`, present while the value is dirty. */
   onClean?: (() => void) | undefined
   isStopping?: true
@@ -71,12 +81,13 @@ interface Entry<Value> {
 const RETRY_MS = { first: 50, most: 2_000 }
 /** A program that stops gives up after so many failed flushes, which take about 5 s. */
 const ATTEMPTS_AT_STOP = 8
+/** A load for a read that takes longer may itself be in a deadlock. */
+const LOAD_MS_MAX = 30_000
 
 export class CacheKeeper<Value> {
   readonly #lockspace: Lockspace
   readonly #defaults: LockspaceDefaults | undefined
   readonly #name: Name
-  readonly #store: CacheStore<Value>
   readonly #queue = new LocalQueue(() => this.#readerAccess())
   #entry: Entry<Value> | undefined
   #bodies = 0
@@ -85,14 +96,13 @@ export class CacheKeeper<Value> {
   /** The loss of changes that no `flush` has rejected with yet. */
   #unreported: LockLostError | undefined
 
-  constructor(lockspace: Lockspace, name: Name, store: CacheStore<Value>) {
+  constructor(lockspace: Lockspace, name: Name) {
     ;[this.#lockspace, this.#defaults] = NamedLockspace.splitDefaults(lockspace)
     this.#name = name
-    this.#store = store
   }
 
   /** Like that of a lockspace, for PR and EX. The unlock of the result ends only this use. */
-  async acquire(_name: Name, given: AcquireOptions): Promise<Lock> {
+  async acquire(store: CacheStore<Value>, given: AcquireOptions): Promise<Lock> {
     const options = withDefaults(given, this.#defaults, ['timeoutMs'])
     const { mode = 'EX', signal, anyOrder } = options
     const wanted = mode === 'PR' ? 'shared' : 'exclusive'
@@ -101,7 +111,10 @@ export class CacheKeeper<Value> {
     const access = this.#queue.tryEnter(wanted, anyOrder) ?? (await this.#wait(wanted, options))
     try {
       if (access === 'exclusive' && !this.#has(mode))
-        await this.#fill({ ...options, ...timeLeft() })
+        await this.#fill(store, { ...options, ...timeLeft() })
+      // Invariant: a flush that is in doubt has a lower token than any flush of newer changes.
+      const { lock, tokenInDoubt } = this.#entry as Entry<Value>
+      if (mode === 'EX' && tokenInDoubt === lock.token) await takeNewToken(lock, timeLeft())
     } catch (error) {
       this.#queue.leave()
       throw error
@@ -111,10 +124,14 @@ export class CacheKeeper<Value> {
   }
 
   /** Runs the function of a read or a write, within its use. */
-  async run<Result>(use: Lock, body: (value: Value, lock: Lock) => Result): Promise<Result> {
+  async run<Result>(
+    store: CacheStore<Value>,
+    use: Lock,
+    body: (value: Value, lock: Lock) => Result,
+  ): Promise<Result> {
     const entry = this.#entry as Entry<Value>
-    if (use.mode === 'EX' && !this.#store.writeBack)
-      return await this.#writeThrough(entry, use, body)
+    if (use.mode === 'EX') entry.store = store
+    if (use.mode === 'EX' && !store.writeBack) return await this.#writeThrough(entry, use, body)
     if (use.mode === 'EX')
       entry.onClean ??= flushAtSignal(() => {
         entry.isStopping = true
@@ -128,7 +145,7 @@ export class CacheKeeper<Value> {
     }
   }
 
-  /** After a failure only the store knows the value. The next grant's token also fences off a flush that arrives late. */
+  /** After a failure only the store knows the value. */
   async #writeThrough<Result>(
     entry: Entry<Value>,
     use: Lock,
@@ -166,6 +183,11 @@ export class CacheKeeper<Value> {
     if (releases) await entry?.lock[Symbol.asyncDispose]()
   }
 
+  /** Flushes and unlocks in the background, for a cache that nobody can call any more. */
+  abandon(): void {
+    if (this.#entry) this.#giveWayInTurn(this.#entry.record)
+  }
+
   get #drain(): Drain | undefined {
     return NamedLockspace.contextOf(this.#lockspace)?.manager.drain
   }
@@ -196,7 +218,7 @@ export class CacheKeeper<Value> {
     const end = entry && enclosingTasks().some(isOwn) ? eitherSignal(signal, entry.signal) : signal
     try {
       const limits = { ...options, ...(end && { signal: end }) }
-      return await withTimeout(limits, busy, this.#queue.enter.bind(this.#queue, wanted))
+      return await withTimeout(limits, busy, (ending) => this.#enter(wanted, options, ending))
     } catch (error) {
       // An earlier call waits for the cluster, and a request finds out why.
       if (isLate && !this.#has('PR'))
@@ -205,12 +227,39 @@ export class CacheKeeper<Value> {
     }
   }
 
+  /** Only a call inside a callback can be on a cycle. */
+  #enter(wanted: Access, options: AcquireOptions, signal: AbortSignal): Promise<Access> {
+    const enter = this.#queue.enter.bind(this.#queue, wanted)
+    const detects = NamedLockspace.contextOf(this.#lockspace)?.manager.tasks.usesContext
+    if (!detects || options.noDeadlockWait || enclosingTasks().length === 0) return enter(signal)
+    return waitVisibly(enter, signal, (over, waitedMs) => {
+      // EX waits for this program's own lock. Behind a load for a read, it would evict the readers of other programs.
+      const isBehindLoad = wanted === 'shared' && !this.#entry && waitedMs < LOAD_MS_MAX
+      return this.#lockspace.acquire(this.#name, { mode: isBehindLoad ? 'PR' : 'EX', signal: over })
+    })
+  }
+
   /** A reader that wants to write starts anew: two conversions to EX would deadlock. */
-  async #fill(options: AcquireOptions): Promise<void> {
+  async #fill(store: CacheStore<Value>, options: AcquireOptions): Promise<void> {
     if (this.#entry) await this.#drop(this.#entry)
-    // With `keep` the holder also hears of calls that do not wait.
-    const lock = await this.#lockspace.acquire(this.#name, { ...options, keep: !options.anyOrder })
+    const lock = await acquireForLoad(this.#lockspace, this.#name, options)
     const record = lock.handle as LockRecord
+    const signal = this.#watch(lock, record)
+    try {
+      const value = await this.#runStep(record, () => store.load({ token: lock.token, signal }))
+      if (value !== undefined && Object(value) !== value) throw new TypeError(NO_OBJECT)
+      this.#entry = { lock, record, signal, value, store: ifItDrops(store) }
+    } catch (error) {
+      unlock(lock)
+      throw error
+    }
+    // The read need not wait for the node, and `#watch` hears of a loss.
+    if (options.mode === 'PR' && lock.mode === 'EX')
+      lock.convert('PR', FENCED).catch(() => undefined)
+  }
+
+  /** Gives the lock up when that is due. Returns a signal that aborts at its loss. */
+  #watch(lock: Lock, record: LockRecord): AbortSignal {
     const drain = this.#drain
     const lost = new AbortController()
     const giveUp = (): void => this.#giveWayInTurn(record)
@@ -222,19 +271,10 @@ export class CacheKeeper<Value> {
       void Promise.resolve().then(giveUp)
     })
     lock.onBlocking((wanted) => this.#giveWayInTurn(record, wanted))
-    if (drain?.hasBegun) giveUp()
+    // A value that is not fenced serves only the calls that were made before its load.
+    if (drain?.hasBegun || !isFenced(lock)) giveUp()
     else if (!record.lostError()) onAbort(drain?.signal, giveUp)
-    const { signal } = lost
-    try {
-      const value = await this.#runStep(record, () =>
-        this.#store.load({ token: lock.token, signal }),
-      )
-      if (value !== undefined && Object(value) !== value) throw new TypeError(NO_OBJECT)
-      this.#entry = { lock, record, signal, value }
-    } catch (error) {
-      unlock(lock)
-      throw error
-    }
+    return lost.signal
   }
 
   /** A step is running work for `close`. It has the cache to itself, so a call of the cache in it is a deadlock. */
@@ -258,17 +298,22 @@ export class CacheKeeper<Value> {
       if (attempt >= ATTEMPTS_AT_STOP && (entry.isStopping || this.#drain?.hasBegun)) break
       await delay(Math.min(RETRY_MS.first * 2 ** (attempt - 1), RETRY_MS.most))
     }
-    if (entry.onClean || !isCompatible('PR', wanted)) await this.#drop(entry)
-    else if (lock.mode === 'EX') await lock.convert('PR').catch(() => this.#drop(entry))
+    if (entry.onClean || entry.tokenInDoubt || !isCompatible('PR', wanted)) await this.#drop(entry)
+    else if (lock.mode === 'EX') await lock.convert('PR', FENCED).catch(() => this.#drop(entry))
   }
 
   /** Rejects if the lock is lost, because the next holder may have loaded before the flush has ended. */
   async #save(entry: Entry<Value>): Promise<void> {
     const { record, value, signal } = entry
     const grant = { token: record.token as bigint, signal }
-    await this.#runStep(record, () => this.#store.flush(value, grant))
+    // An earlier flush with this token may still land, whatever becomes of this one.
+    const stillInDoubt = entry.tokenInDoubt === grant.token ? grant.token : undefined
+    entry.tokenInDoubt = grant.token
+    await this.#runStep(record, () => (entry.store as CacheStore<Value>).flush(value, grant))
+    entry.tokenInDoubt = stillInDoubt
     await record.home.untilPongsRead()
     record.assertHeld()
+    entry.store = ifItDrops(entry.store)
   }
 
   /** Saves a dirty value. It stays dirty if the lock is lost. */
@@ -293,11 +338,11 @@ export class CacheKeeper<Value> {
     // A stop signal may end the process below, so let the warning be printed.
     if (lost) await delay(0)
     try {
-      await this.#store.drop?.(value, lost)
+      await entry.store?.drop?.(value, lost)
     } catch (error) {
       onCallbackError(error)
     }
-    unlock(lock)
+    unlock(lock, entry.tokenInDoubt ? { invalidate: true } : FENCED)
     this.#markClean(entry)
   }
 
@@ -319,9 +364,8 @@ export class CacheKeeper<Value> {
 
 const NO_OBJECT = '`load` must return an object that writes can change, such as { count: 0 }'
 
-/** With options, even a kept lock goes back to the cluster. Only a lost one can refuse that. */
-function unlock(lock: Lock): void {
-  lock.unlock({}).catch(() => undefined)
+function ifItDrops<Value>(store: CacheStore<Value> | undefined): CacheStore<Value> | undefined {
+  return store?.drop ? store : undefined
 }
 
 function lossOfChanges(record: LockRecord): LockLostError {

@@ -1,4 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { Cluster } from '../../src/index.ts'
 import { type CacheStore, type LockedCache, lockedCache } from '../../src/recipes/index.ts'
@@ -234,4 +236,68 @@ test('refuses what it cannot use', async () => {
   expect(() => cacheOf(cluster, { writeBack: 'no' as never })).toThrow('writeBack must be')
   expect(() => lockedCache(cluster.lockspace('s'), 7 as never, {} as never)).toThrow('a name is')
   await expect(cacheOf(cluster).read({ maxHoldMs: 1 } as never, get)).rejects.toThrow('maxHoldMs')
+})
+
+test('each read has its own error, with its own result', async () => {
+  const cache = cacheOf(cluster)
+  const [inside, lost] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  const reads = ['a', 'b'].map((result) =>
+    cache.read(() => {
+      if (result === 'b') inside.resolve()
+      return lost.promise.then(() => result)
+    }),
+  )
+  await inside.promise
+  await cluster.makeLost('s', 'counter').then(lost.resolve)
+  const ends = await Promise.allSettled(reads)
+  expect(ends.map(({ reason }) => reason.result)).toEqual(['a', 'b'])
+})
+
+test.each([
+  [{ n: 1 }, ({ n }) => ({ n: n + 1 })],
+  [{ n: 1, m: 1 }, async () => ({ n: 2 })],
+  [{ n: 1 }, () => ({})],
+  [{}, (stock) => ({ ...stock, lamp: 1 })],
+  [undefined, () => ({ n: 1 })],
+  [[1], (list) => [...list, 2]],
+  [new Map(), (map) => new Map(map).set('lamp', 1)],
+  [new Set([1]), (set) => set.union(new Set([2]))],
+])('a write that returns a new value for %o is refused', async (value, body) => {
+  const flush = vi.fn()
+  await expect(cacheOf(cluster, { load: () => value, flush }).write(body)).rejects.toThrow(
+    'in place',
+  )
+  expect(flush).not.toHaveBeenCalled()
+})
+
+test.each([
+  (counter) => counter,
+  (counter) => ({ ...counter }),
+  () => ({ ok: true }),
+  ({ count }) => [count],
+  () => null,
+])('a write may return %s', async (resultOf) => {
+  const result = await cacheOf(cluster).write((counter) => add(counter) && resultOf(counter))
+  expect([result, stored]).toEqual([resultOf({ count: 1 }), 1])
+})
+
+test('a cache that nobody can reach flushes and unlocks, and one in use stays', async () => {
+  setFlagsFromString('--expose-gc')
+  const collectGarbage = runInNewContext('gc')
+  const space = cluster.lockspace('s')
+  /** Its functions refer to its cache. */
+  class Owner {
+    cache = lockedCache(space, 'owned', { load: () => ({ owner: typeof this }), flush: () => this })
+  }
+  const { read } = lockedCache(space, 'used', { load: () => ({ count: 7 }), flush: never })
+  await read(get)
+  await new Owner().cache.write(() => undefined)
+  await cacheOf(cluster, { writeBack }).write(add)
+  await expect
+    .poll(async () => {
+      collectGarbage()
+      return (await cluster.locks()).map(({ resource }) => resource.name)
+    })
+    .toEqual(['used'])
+  expect([steps, stored, await read(get)]).toEqual([['load', 'flush', 'drop'], 1, 7])
 })

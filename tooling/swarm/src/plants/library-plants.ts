@@ -315,6 +315,14 @@ const bugs: readonly Bug[] = [
     schedule: 'locked-caches',
   },
   {
+    name: 'cache-reads-unfenced',
+    file: 'packages/client/src/recipes/cache-lock.ts',
+    find: "return mode === 'EX' ||",
+    replace: 'return true ||',
+    note: 'a reader keeps a value behind which a failed flush can still land',
+    schedule: 'locked-caches',
+  },
+  {
     name: 'close-skips-dirty-cache',
     file: 'packages/client/src/recipes/cache-keeper.ts',
     find: 'entry?.onClean && this.#bodies === 0',

@@ -1,5 +1,6 @@
 /**
  * Programs share caches over a store that is slow, and sometimes fails. Half of the caches have `writeBack`.
+ * The store checks the tokens that it gets, and nothing else. A flush that has not succeeded may land at any later time.
  *
  * For the checker, a value in memory is a lock: EX while it is dirty, and otherwise PR. So a grant before a flush or
  * a drop is a conflict, and so is a `close` that ends the session under a dirty value.
@@ -12,17 +13,24 @@ import { ABORT_REASON, drawHoldMs, drawLimit, type Job, type JobContext } from '
 import type { Entry, Held, ProgramChecker } from './program-checker.ts'
 import { delay } from './virtual-system.ts'
 
+interface Flush {
+  readonly version: string
+  readonly token: bigint
+}
+
 interface Stored {
   version: string
-  /** Each load fences off the flushes of all earlier ones. */
-  loads: number
+  token: bigint
+  /** The flushes that are under way, or have failed. */
+  readonly late: Set<Flush>
   readonly flushed: Set<string>
 }
 
 interface Value {
   version: string
   isDirty: boolean
-  readonly load: number
+  /** That of the last write. */
+  token?: bigint | undefined
   readonly signal: AbortSignal
   readonly writeBack: boolean
   /** Stays true after a flush that has failed. */
@@ -31,7 +39,8 @@ interface Value {
 }
 
 const stores = new WeakMap<ProgramChecker, DefaultMap<string, Stored>>()
-const caches = new WeakMap<Cluster, Map<string, LockedCache<Value>>>()
+/** A cache that the garbage collector finds unlocks at a random time. So each lives as long as its world. */
+const caches = new WeakMap<ProgramChecker, DefaultMap<Cluster, Map<string, LockedCache<Value>>>>()
 
 function check(isTrue: boolean, { process }: JobContext, what: string): void {
   if (isTrue) return
@@ -39,6 +48,19 @@ function check(isTrue: boolean, { process }: JobContext, what: string): void {
   queueMicrotask(() => {
     throw new Violation('programs', `the cache of ${process.program} ${what}`)
   })
+}
+
+function accepts(stored: Stored, token: bigint): boolean {
+  if (token > stored.token) stored.token = token
+  return token === stored.token
+}
+
+function land(stored: Stored, flush: Flush): boolean {
+  stored.late.delete(flush)
+  if (!accepts(stored, flush.token)) return false
+  stored.version = flush.version
+  stored.flushed.add(flush.version)
+  return true
 }
 
 function storeOf(context: JobContext, stored: Stored): CacheStore<Value> {
@@ -52,25 +74,20 @@ function storeOf(context: JobContext, stored: Stored): CacheStore<Value> {
   }
   return {
     writeBack,
-    async load({ signal }) {
-      stored.loads += 1
-      const value = {
-        version: stored.version,
-        isDirty: false,
-        load: stored.loads,
-        signal,
-        writeBack,
-      }
+    async load({ signal, token }) {
       await access()
+      if (token !== undefined && !accepts(stored, token)) throw ABORT_REASON
+      const value = { version: stored.version, isDirty: false, signal, writeBack }
+      await delay(drawHoldMs(random) / 10)
       return value
     },
     async flush(value, { token }) {
-      check(token !== undefined && token === value.entry?.lock.token, context, 'has a wrong token')
+      check(value.token !== undefined && token >= value.token, context, 'has a wrong token')
+      const flush = { version: value.version, token }
       value.isFlushBegun = true
+      stored.late.add(flush)
       await access()
-      if (value.load !== stored.loads) throw ABORT_REASON
-      stored.version = value.version
-      stored.flushed.add(value.version)
+      if (!land(stored, flush)) throw ABORT_REASON
       Object.assign(value, { isDirty: false, isFlushBegun: false })
     },
     drop({ isDirty, isFlushBegun = false, signal, entry }, lost) {
@@ -113,24 +130,33 @@ export const cacheUser: Job = async (context) => {
   const name = random.pick(['a', 'b'])
   const all =
     stores.get(checker) ??
-    new DefaultMap((): Stored => ({ version: '', loads: 0, flushed: new Set() }))
-  const own = caches.get(cluster) ?? new Map<string, LockedCache<Value>>()
+    new DefaultMap((): Stored => ({ version: '', token: 0n, late: new Set(), flushed: new Set() }))
+  const ofWorld = caches.get(checker) ?? new DefaultMap(() => new Map<string, LockedCache<Value>>())
+  const own = ofWorld.of(cluster)
   const cache =
     own.get(name) ?? lockedCache(cluster.lockspace('caches'), name, storeOf(context, all.of(name)))
   stores.set(checker, all)
-  caches.set(cluster, own.set(name, cache))
+  caches.set(checker, ofWorld)
+  own.set(name, cache)
   const way = random.pick(['read', 'read', 'write'] as const)
   const { noQueue, ...limits } = drawLimit(random)
-  const promised = await cache[way](limits, async (value, use) => {
+  const body = async (value: Value, use: Use): Promise<string | undefined> => {
+    for (const flush of all.of(name).late) if (random.chance(1, 3)) land(all.of(name), flush)
     const isFresh = value.isDirty ? value.writeBack : value.version === all.of(name).version
     check(use.held && isFresh, context, `is stale: it has ${value.version}`)
     if (way === 'write')
-      Object.assign(value, { version: checker.newOwner(process.program), isDirty: true })
+      Object.assign(value, {
+        version: checker.newOwner(process.program),
+        isDirty: true,
+        token: use.token,
+      })
     if (value.entry) checker.granted(value.entry)
     value.entry ??= enter(context, `caches/${name}`, value, use)
     await delay(drawHoldMs(random) / 10)
     return way === 'write' && !value.writeBack ? value.version : undefined
-  })
+  }
+  // A read notes its entry in the value, too.
+  const promised = await (cache[way] as LockedCache<Value>['write'])(limits, body)
   if (promised) check(all.of(name).flushed.has(promised), context, 'confirmed an unstored write')
   if (noQueue) await cache[random.pick(['flush', 'release'] as const)]()
 }

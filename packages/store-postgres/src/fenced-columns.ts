@@ -33,7 +33,11 @@ const WIDER: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** The parameter for a value. `pg` chooses a format by the value alone, so this refuses what it would get wrong. */
-export function parameterOf(column: Column, value: unknown, isArray = column.isArray): unknown {
+export function parameterOf(
+  column: Column,
+  value: unknown,
+  isArray: boolean = column.isArray,
+): unknown {
   const isJson = JSON_TYPES.includes(column.output)
   if (value === null) return null
   if (isArray && Array.isArray(value))

@@ -82,8 +82,12 @@ async function findOrphan(item): Promise<void> {
 async function findRun(connection, { name, owner, options }, isDue: boolean): Promise<void> {
   const space = owner ? connection.lockspace('old').as(owner) : connection.lockspace('old')
   let hasRun = false
-  await runOnce(space, name, options, () => {
+  const running = runOnce(space, name, options, () => {
     hasRun = true
+  })
+  // Inside a merged marker nobody can tell which runs have begun.
+  await running.catch((error) => {
+    if (isDue || !/merge/.test(name) || !/cannot tell/.test(error.message)) throw error
   })
   assert.equal(hasRun, isDue, `${isDue ? 'skipped' : 'repeated'} for ${JSON.stringify(options)}`)
 }

@@ -14,6 +14,7 @@ export const WEB_ROOT = 'all'
 const BY_LABEL = new Map<string | undefined, Kind>([
   [recipeLabels.election, 'election'],
   [recipeLabels.runOnce, 'runOnce'],
+  [recipeLabels.turn, 'runOnce'],
   [recipeLabels.readWrite, 'read-write'],
   [recipeLabels.web, 'web lock'],
 ])
@@ -61,6 +62,7 @@ export function rowNameOf(lock: LockReport): string {
 export function isAuxiliary(lock: LockReport): boolean {
   const kind = kindOf(lock)
   if (kind === 'semaphore') return partOf(lock)?.inUse === 0
+  if (lock.label === recipeLabels.turn) return true
   return kind !== undefined && lock.granted === (kind === 'election' ? 'CR' : 'NL')
 }
 

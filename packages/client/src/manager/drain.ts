@@ -48,6 +48,7 @@ interface Host {
 export class Drain {
   /** The lock handles that a drain does not wait for. */
   readonly ignored: WeakSet<object> = new WeakSet()
+  readonly finishing: WeakSet<object> = new WeakSet()
   /** The owners that had a lock when the drain began. */
   readonly owners: Set<string> = new Set()
   hasBegun = false

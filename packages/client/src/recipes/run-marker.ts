@@ -1,146 +1,217 @@
 /**
  * The marker of a run: a reservation on `nightly/ran`, whose range names the run (`run-plan.ts`). It blocks only calls
- * for that range. The markers of periods and times live long, so each run compacts the older ones of its series.
- * The ranges of names are scattered, so those markers cannot merge.
+ * for that range. The markers of periods and times live long, so a run merges older ones (`run-history.ts`).
  *
  * Invariant: once the job has begun, its time stays covered until the marker's expiry, or until an operator removes it.
  */
 
+import type { LockFilter, LockReport } from '@holdfast/session/internal'
 import { delay } from '@holdfast/transport/timers'
 import { LockRefusedError } from '../base/errors.ts'
-import { type Name, nameOf } from '../base/name.ts'
-import { deadline, type WaitOptions } from '../base/waiting.ts'
+import { type Name, nameOf, resourceOf } from '../base/name.ts'
+import { abortable, deadline, type WaitOptions } from '../base/waiting.ts'
 import type { Lock } from '../lock/lock.ts'
-import { LockRecord } from '../lock/lock-record.ts'
+import type { LockRecord } from '../lock/lock-record.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
 import { cancel, newReservationId, reserve, unreserve, withinLimits } from '../lock/reservation.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
+import type { LockspaceContext } from '../lockspace/lockspace-context.ts'
 import { DESPITE_DRAIN } from '../manager/drain.ts'
 import { asOnePage } from '../session/lists.ts'
+import { repeatInAnySession, retryPauseMs } from '../session/queries.ts'
 import { derivedName } from './derived-name.ts'
-import type { RunPlan } from './run-plan.ts'
+import {
+  groupsToMerge,
+  labelOf,
+  type Marker,
+  markersIn,
+  ownerOf,
+  spanOf,
+  verdictOn,
+} from './run-history.ts'
+import { NAMES, type RunPlan, type RunRange } from './run-plan.ts'
 
-/** How many of the newest markers stay as they are. The runs between them can still be made up for. */
-const KEPT = { period: 2, tick: 100 } as const
-/** So many older markers are worth the writes of a compaction. */
-const SURPLUS_MIN = 4
 /** How long a job waits for a compaction, and how long that may go on in the background, in ms. */
 const COMPACTION = { waitMs: 1_000, timeoutMs: 30_000 } as const
-/** Its range lies above all times and below all names. With a label of the greatest length, no marker of its job is larger. */
+/** Its range lies above all times and below all names. With texts of the greatest length, no marker of its job is larger. */
 const PROBE = {
   range: { start: 1n << 61n, end: 1n << 61n },
   label: 'the probe by which runOnce sees if there is room for its markers',
   lifeMs: 60_000,
 } as const
+/**
+ * The owner of each look for a marker. Aliases are scattered, so their merged marker covers all names. It has this owner,
+ * and so stops only programs of release 0.5.0.
+ */
+const LOOKER = 'runOnce'
 /** Any time of day plus this is a safe integer. */
 const LIFE_MS_MAX = 2 ** 52
+const UNKNOWN =
+  'the cluster cannot tell whether this run has begun: its time lies inside the marker of other runs. Check the clock and the schedule. To let any run of the job begin again, use `holdfast release` with --force'
 
 /** The name of the lock on which the job leaves its markers. */
 export function markerName(job: Name): Name {
   return derivedName(job, 'ran')
 }
 
+/** What a reservation claims. */
+interface Claim {
+  readonly range: RunRange
+  readonly label: string
+  readonly owner?: string
+  readonly lifeMs?: number
+}
+
 export class RunMarker {
   /** True once this program has set the marker. */
   isLeft = false
   readonly #lockspace: Lockspace
+  readonly #context: LockspaceContext
   readonly #job: Name
   readonly #plan: RunPlan
+  /** The run itself, and its alias. */
+  readonly #parts: readonly (Pick<RunPlan, 'kind' | 'range'> & { readonly id: string })[]
 
   /** The marker's life counts from `set`. */
   constructor(lockspace: Lockspace, job: Name, plan: RunPlan) {
+    const context = NamedLockspace.contextOf(lockspace)
+    if (context === undefined) throw new TypeError('`runOnce` needs a lockspace of a cluster')
     this.#lockspace = lockspace
+    this.#context = context
     this.#job = job
     this.#plan = plan
+    const parts = plan.alias ? [plan, { kind: 'name', range: plan.alias } as const] : [plan]
+    this.#parts = parts.map(({ kind, range }) => ({ kind, range, id: newReservationId() }))
   }
 
-  /** True if a run has marked a part of this range. */
-  async isSet(limits: WaitOptions): Promise<boolean> {
-    const look = await this.#tryLock({ ...limits, mode: 'PR', range: this.#plan.range })
-    await look?.unlock()
-    return look === undefined
+  /** True if the run has begun. Rejects if nobody can tell. The caller holds the lock of the job. */
+  async isSet(signal: AbortSignal): Promise<boolean> {
+    const verdicts = await Promise.all(this.#parts.map((part) => this.#look(part, signal)))
+    if (verdicts.includes('begun')) return true
+    if (verdicts.includes('unknown')) throw this.#refusal(UNKNOWN)
+    return false
   }
 
-  /** Resolves when the cluster has committed the marker. The caller holds the lock of the job. */
-  async set(job: Lock, limits: () => WaitOptions, id: string = newReservationId()): Promise<void> {
-    const { series, range, lifeMs } = this.#plan
-    const label = series && labelOf(series, id)
-    await this.#commit(job, limits, id, { range, lifeMs, label })
+  async #look(part: Pick<RunPlan, 'kind' | 'range'>, signal: AbortSignal): Promise<string> {
+    for (let round = 0; ; round += 1) {
+      // Only a grant proves that there is no marker. A list with one is whole, because the master makes it in one step.
+      const look = await this.#tryLock({ signal, mode: 'PR', range: part.range, owner: LOOKER })
+      if (look !== undefined) return await look.unlock().then(() => 'open')
+      const markers = await this.#overlapping(part.range, signal)
+      if (markers.length > 0) return verdictOn(part, markers)
+      await delay(retryPauseMs(round))
+    }
+  }
+
+  /** Like `isSet`, for a caller without the lock of the job. It takes no lock that could disturb the holder, so false proves nothing. */
+  async isListed(signal: AbortSignal): Promise<boolean> {
+    for (const part of this.#parts)
+      if (verdictOn(part, await this.#overlapping(part.range, signal)) === 'begun') return true
+    return false
+  }
+
+  /** Resolves when the cluster has committed the marker of a run that has begun `at` that time. */
+  async set(job: Lock, at: number, limits: () => WaitOptions): Promise<void> {
+    const owner = ownerOf((job.handle as LockRecord).home.program)
+    const commits = this.#parts.map(({ kind, range, id }, isAlias) =>
+      this.#commit({ range, label: labelOf(isAlias ? 'alias' : kind, at, id), owner }, id, limits),
+    )
+    // A withdrawal must not overtake one of them.
+    await Promise.allSettled(commits)
+    await Promise.all(commits)
     this.isLeft = true
+  }
+
+  /** Removes the marker of a run that has not begun. Resolves when nobody can see it any more. */
+  async withdraw(signal: AbortSignal): Promise<void> {
+    const { manager, space } = this.#context
+    for (const { id, range } of this.#parts) {
+      await repeatInAnySession(
+        () => manager.next(signal),
+        (session) => unreserve(session, space, id, signal),
+      )
+      // The master drops it only after that answer.
+      while ((await this.#overlapping(range, signal)).some((marker) => marker.id === id))
+        await delay(retryPauseMs(0))
+    }
   }
 
   /** Fails as `set` would now, but marks no run. */
   async probe(job: Lock, limits: () => WaitOptions): Promise<void> {
-    const id = newReservationId()
-    await this.#commit(job, limits, id, PROBE)
-    await cancel(job.handle as LockRecord, id)
-  }
-
-  async #commit(
-    job: Lock,
-    limits: () => WaitOptions,
-    id: string,
-    { range, lifeMs, label }: Pick<RunPlan, 'range' | 'lifeMs'> & { label: string | undefined },
-  ): Promise<void> {
-    // The markers of a series may overlap, and their labels tell other programs how to end them.
-    const how = label === undefined ? { mode: 'EX' as const } : { mode: 'CW' as const, label }
-    const lock = await this.#tryLock({ ...limits(), ...how, range })
-    const record = lock?.handle ?? job.handle
-    if (!(record instanceof LockRecord))
-      throw new TypeError('`runOnce` needs a lockspace from this copy of the package')
-    const refuse = (why: string): Error => new LockRefusedError(record.subject(), why)
-    if (lock === undefined) throw refuse('a lock holds the name of its marker, which ends in /ran')
-    const terms = { forMs: Math.min(Math.ceil(lifeMs), LIFE_MS_MAX), isMarker: true }
-    const asking = withinLimits(record, limits(), (signal) => reserve(record, terms, signal, id))
-    if ((await asking.finally(() => lock.release())) === undefined)
-      throw refuse('the node no longer has the lock of the marker')
+    const [id, record] = [newReservationId(), job.handle as LockRecord]
+    await this.#commit({ ...PROBE, owner: ownerOf(record.home.program) }, id, limits)
+    await cancel(record, id)
   }
 
   /** Keeps the markers of the job few. It never fails, because the next run tries again. */
   async compact(job: Lock): Promise<void> {
-    const { series } = this.#plan
-    if (series === undefined || series.kind === 'name') return
-    const compacting = this.#compact(job, series.kind).catch(() => undefined)
+    if (this.#plan.kind !== 'period' && this.#plan.kind !== 'tick') return
+    const compacting = this.#compact(job.handle as LockRecord).catch(() => undefined)
     await Promise.race([compacting, delay(COMPACTION.waitMs, undefined, { ref: false })])
   }
 
-  /** Replaces the older markers by one that covers them. So a list that misses some costs only room. */
-  async #compact(job: Lock, kind: keyof typeof KEPT): Promise<void> {
-    const { home, resource } = job.handle as LockRecord
-    const filter = { resource: { space: resource.space, name: nameOf(markerName(this.#job)) } }
-    const query = { kind: 'query', what: 'locks', scope: 'cluster', filter } as const
-    const older = (await asOnePage(home, query)).items
-      .flatMap(({ label, range }) =>
-        label?.startsWith(`${kind} `) && range ? { label, range } : [],
-      )
-      .sort((a, b) => (a.label < b.label ? -1 : 1))
-      .slice(0, -KEPT[kind])
-    if (older.length < SURPLUS_MIN) return
-    const start = Math.min(...older.map(({ range }) => Number(range.start)))
-    const end = Math.max(...older.map(({ range }) => Number(range.end)))
-    const range = { start: BigInt(start), end: BigInt(end) }
-    const plan = { ...this.#plan, range, series: { kind, at: start } }
+  /** A marker goes only when another covers it. So a list that misses some costs only room. */
+  async #compact({ home }: LockRecord): Promise<void> {
     const limits = deadline({ timeoutMs: COMPACTION.timeoutMs })
-    await new RunMarker(this.#lockspace, this.#job, plan).set(job, limits)
-    await Promise.all(older.map(({ label }) => unreserve(home, resource.space, idIn(label))))
+    const replace = async (
+      group: readonly Marker[],
+      claim: Omit<Claim, 'label'>,
+    ): Promise<void> => {
+      const [id, { kind, at }] = [newReservationId(), group[0] as Marker]
+      await this.#commit({ ...claim, label: labelOf(kind, at, id) }, id, limits)
+      await Promise.all(group.map((one) => unreserve(home, this.#context.space, one.id)))
+    }
+    const markers = markersIn(await locksOn(this.#context, markerName(this.#job)))
+    const groups = groupsToMerge(this.#plan, markers)
+    for (const group of groups) await replace(group, { range: spanOf(group) })
+    const aliases = markers.filter(({ kind }) => kind === 'alias')
+    if (this.#plan.kind === 'tick' && groups.length > 0 && aliases.length > 1)
+      await replace(aliases, { range: NAMES, owner: LOOKER })
+  }
+
+  async #commit(claim: Claim, id: string, limits: () => WaitOptions): Promise<void> {
+    const { lifeMs = this.#plan.lifeMs, ...how } = claim
+    // Markers may overlap.
+    const lock = await this.#tryLock({ ...limits(), ...how, mode: 'CW' })
+    if (lock === undefined)
+      throw this.#refusal('a lock holds the name of its marker, which ends in /ran')
+    const record = lock.handle as LockRecord
+    const terms = { forMs: Math.min(Math.ceil(lifeMs), LIFE_MS_MAX), isMarker: true }
+    const asking = withinLimits(record, limits(), (signal) => reserve(record, terms, signal, id))
+    if ((await asking.finally(() => lock.release())) === undefined)
+      throw this.#refusal('the node no longer has the lock of the marker')
+  }
+
+  async #overlapping(range: RunRange, signal: AbortSignal): Promise<readonly Marker[]> {
+    const inTheWayOf = { mode: 'PR', range, owner: LOOKER, anyOrder: true } as const
+    const listing = locksOn(this.#context, markerName(this.#job), { inTheWayOf })
+    return markersIn(await abortable(listing, signal))
   }
 
   #tryLock(how: AcquireOptions): Promise<Lock | undefined> {
-    // A marker with the owner of its lockspace would let that owner repeat the job.
-    const isOwned = NamedLockspace.contextOf(this.#lockspace)?.owner !== undefined
-    const lockspace = isOwned ? this.#lockspace.as(newReservationId()) : this.#lockspace
-    // The other programs skip a job once it has its lock, so it must go on.
-    const options = { ...how, [DESPITE_DRAIN]: true }
-    return lockspace.tryAcquire(markerName(this.#job), options)
+    // A program that holds the lock of the job must finish this step.
+    const options = { ...withoutOwner(this.#context), ...how, [DESPITE_DRAIN]: true }
+    return this.#lockspace.tryAcquire(markerName(this.#job), options)
+  }
+
+  #refusal(why: string): Error {
+    const resource = resourceOf({ space: this.#lockspace.name, name: this.#job })
+    return new LockRefusedError({ resource, mode: 'EX' }, why)
   }
 }
 
-/** `period 2027-01-05T00:00:00.000Z ID`, which sorts by time. */
-function labelOf({ kind, at }: NonNullable<RunPlan['series']>, id: string): string {
-  // biome-ignore lint/style/noRestrictedGlobals: This formats a time, and reads no clock.
-  return `${kind} ${new Date(at).toISOString()} ${id}`
+/** Callers that share the owner of their lockspace must still exclude each other from a run. */
+export function withoutOwner(context: LockspaceContext | undefined): AcquireOptions {
+  return context?.owner === undefined ? {} : { owner: newReservationId() }
 }
 
-function idIn(label: string): string {
-  return label.slice(label.lastIndexOf(' ') + 1)
+/** The locks on that name. Some may be missing during a recovery. */
+export async function locksOn(
+  { manager, space }: LockspaceContext,
+  name: Name,
+  more?: Pick<LockFilter, 'inTheWayOf'>,
+): Promise<readonly LockReport[]> {
+  const filter = { resource: { space, name: nameOf(name) }, ...more }
+  const query = { kind: 'query', what: 'locks', scope: 'cluster', filter } as const
+  return (await repeatInAnySession(manager.any, (session) => asOnePage(session, query))).items
 }

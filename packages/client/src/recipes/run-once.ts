@@ -7,23 +7,23 @@
  */
 
 import { types } from 'node:util'
-import { recipeLabels } from '@holdfast/lock-engine/internal'
-import { isShape, messageOf, option, worded } from '@holdfast/primitives/internal'
+import { isShape, option, visible, worded } from '@holdfast/primitives/internal'
 import { checkedOptions } from '../base/check-options.ts'
-import { LockRefusedError } from '../base/errors.ts'
-import type { Name } from '../base/name.ts'
-import { deadline, eitherSignal, timeoutClock, untilAbort } from '../base/waiting.ts'
-import { lossOf, resultUnlessLost } from '../lock/body.ts'
+import { textOfResource } from '../base/errors.ts'
+import { type Name, resourceOf } from '../base/name.ts'
+import { timeoutClock, untilAbort } from '../base/waiting.ts'
+import { resultUnlessLost } from '../lock/body.ts'
 import { withDefaults } from '../lock/defaults.ts'
 import { startHoldLimit } from '../lock/hold-limit.ts'
 import type { Lock } from '../lock/lock.ts'
-import { bytes } from '../lock/values.ts'
 import { type LockBody, type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
+import type { Drain } from '../manager/drain.ts'
 import { watchCall } from '../session/running-tasks.ts'
 import { bodyAndOptions, holdChecks } from './arguments.ts'
-import { acquireNested, runInsideRecipe } from './nested-calls.ts'
+import { runInsideRecipe } from './nested-calls.ts'
 import { RunClaim } from './run-claim.ts'
-import type { Tick } from './run-plan.ts'
+import { markDone, markFailed, takeOverRun } from './run-take-over.ts'
+import type { Tick } from './run-tick.ts'
 
 /** Names the run of a job. Give one of `everyMs`, `tick` and `atLeastMs`. */
 export interface RunOnceOptions {
@@ -34,7 +34,7 @@ export interface RunOnceOptions {
   readonly everyMs?: number
   /**
    * The job runs once for each tick: the planned time of the run, or its name, such as `2027-01`. All machines must
-   * give the same. A time is a `Date`, its number, or its ISO text with a zone. Each name takes room in the cluster for
+   * give the same. A time is a `Date`, its number of ms, or its text with a zone. Each name takes room in the cluster for
    * 400 days, so give a job that runs more than daily its time.
    */
   readonly tick?: Tick
@@ -56,7 +56,7 @@ export interface RunOnceOptions {
   /** Ends the call while it waits for the job. */
   readonly signal?: AbortSignal
   /**
-   * How long the call may wait before the job, in ms. Then it rejects with `LockTimeoutError`. It cannot
+   * How long the call may wait before the job, also for its turn, in ms. Then it rejects with `LockTimeoutError`. It cannot
    * extend the built-in timeout of `runOnce`.
    */
   readonly timeoutMs?: number
@@ -109,8 +109,11 @@ function assertOneName(options: RunOnceOptions): void {
  * That holds whatever becomes of that program, because each run leaves a marker in the cluster. Only `takeOver`
  * repeats a job.
  *
- * Resolves with true when the job has ended here, and with false if it runs or has run elsewhere. Rejects with the
- * error of the job, and with `LockLostError` when the lock was lost meanwhile. While the cluster is away the call waits:
+ * Resolves with true when the job has ended here, and with false if this very run has begun elsewhere. A period or planned
+ * time also gives false, and a warning, while an earlier run is still at work. Any other call waits for its turn.
+ *
+ * Rejects with the error of the job, with `LockLostError` when the lock was lost meanwhile, and with `LockRefusedError` for a
+ * run so long ago that the cluster cannot tell whether it has begun. While the cluster is away the call waits:
  * to the end of its period, an hour for a tick, or half of `atLeastMs`, and at least 30 s. Then it rejects with
  * `LockTimeoutError`, and has run nothing.
  */
@@ -133,124 +136,111 @@ export function runOnce(
   first: RunOnceOptions | LockBody<unknown>,
   second: typeof first,
 ): Promise<boolean> {
-  return watchCall(() => run(lockspace, name, ...bodyAndOptions('runOnce', first, second)))
+  const onSkip = (why: string): void => warnOfSkip(lockspace, name, why)
+  return watchCall(() => runJob(lockspace, name, bodyAndOptions('runOnce', first, second), onSkip))
 }
 
-async function run(
+/** A job throws this if it knows that none of its work has begun. Its run then stays open. */
+export const NOT_BEGUN: Error = new Error('the job has not begun')
+
+/** As `runOnce`. `onSkip` gets the reason for a run that is skipped. */
+export async function runJob(
   space: Lockspace,
   name: Name,
-  job: LockBody<unknown>,
-  given?: RunOnceOptions,
+  [job, given]: readonly [LockBody<unknown>, RunOnceOptions | undefined],
+  onSkip: (why: string) => void,
 ): Promise<boolean> {
   const own = checkedOptions(isRunOnceOptions, given as RunOnceOptions, 'runOnce')
   const [lockspace, defaults] = NamedLockspace.splitDefaults(space)
   // A timeout that suits requests would cost the job its run in each short outage.
   const options = withDefaults(own, defaults, ['maxHoldMs'])
   assertOneName(options)
+  const claim = new RunClaim(lockspace, name, options)
   const early = Promise.withResolvers<true>()
-  const whole = runAndStay(new RunClaim(lockspace, name, options), job, options, early)
   // After an early answer the race drops a failure of the rest. The job has ended, whatever becomes of its lock.
-  return await Promise.race([early.promise, whole])
+  const hasRun = await Promise.race([early.promise, runAndStay(claim, job, options, early)])
+  if (claim.skipped !== undefined) onSkip(claim.skipped)
+  return hasRun
+}
+
+function warnOfSkip(lockspace: Lockspace, name: Name, why: string): void {
+  const job = visible(textOfResource(resourceOf({ space: lockspace.name, name })))
+  const detail = `${job}: ${why}`
+  process.emitWarning('a job has missed a run.', { type: 'HoldfastSkipWarning', detail })
 }
 
 /** Runs the job. With `atLeastMs` its lock stays that long, but `early` answers the caller before. */
 async function runAndStay(
-  claim: RunClaim,
+  given: RunClaim,
   job: LockBody<unknown>,
-  { atLeastMs = 0, takeOver = false, signal, maxHoldMs }: RunOnceOptions,
+  options: RunOnceOptions,
   early: PromiseWithResolvers<true>,
 ): Promise<boolean> {
-  const { lockspace, marker } = claim
-  await using lock = await (takeOver ? waitForTurn(claim, atLeastMs > 0) : claim.take())
+  await using claim = given
+  const { atLeastMs = 0, takeOver = false, signal } = options
+  const lock = await (takeOver ? takeOverRun(claim, atLeastMs > 0) : claim.take())
   if (lock === undefined) return false
-  if (takeOver && (await isMarked(claim, lock))) return false
-  const since = timeoutClock.now()
+  const [since, begunAt] = [timeoutClock.now(), claim.now]
   const leftMs = (): number => atLeastMs - (timeoutClock.now() - since)
   const stay = async (): Promise<void> => {
-    const drain = NamedLockspace.contextOf(lockspace)?.manager.drain
     // A marker outlasts `close`. Without one, only the lock keeps the others from repeating the job.
-    if (marker?.isLeft) drain?.ignored.add(lock.handle)
+    if (claim.marker?.isLeft) drainOf(claim)?.ignored.add(lock.handle)
+    claim.unguard()
     await keep(lock, leftMs, signal)
   }
   try {
-    const endLimit = startHoldLimit(lock, maxHoldMs)
-    const result = await runInsideRecipe(lockspace, [lock], () => job(lock)).finally(endLimit)
-    resultUnlessLost(result, lock)
+    await work(claim, lock, job, options)
   } catch (error) {
     // With `takeOver`, another program repeats the job as soon as the lock is free.
-    if (takeOver) throw error
+    if (takeOver) await markFailed(claim, lock)
+    if (takeOver || !claim.hasBegun) throw error
     if (leftMs() > 0) early.reject(error)
     await stay()
     throw error
   }
-  const failure = takeOver ? await markDone(claim, lock, leftMs() > 0) : undefined
+  const failure = takeOver ? await markDone(claim, lock, begunAt, leftMs() > 0) : undefined
   if (leftMs() > 0) early.resolve(failure ? Promise.reject(failure) : true)
   await stay()
   if (failure) throw failure
   return true
 }
 
+async function work(
+  claim: RunClaim,
+  lock: Lock,
+  job: LockBody<unknown>,
+  { takeOver, signal, maxHoldMs }: RunOnceOptions,
+): Promise<void> {
+  for (const stop of [signal, lock.signal]) stop?.throwIfAborted()
+  // Nobody repeats this job, so a graceful stop lets it finish.
+  if (!takeOver) drainOf(claim)?.finishing.add(lock.handle)
+  const turn = await claim.announce()
+  const endLimit = startHoldLimit(lock, maxHoldMs)
+  const begin = async (): Promise<unknown> => {
+    claim.begin()
+    try {
+      return await job(lock)
+    } finally {
+      claim.guard(lock)
+    }
+  }
+  try {
+    resultUnlessLost(await runInsideRecipe(claim.lockspace, [lock], begin), lock)
+  } catch (error) {
+    if (error === NOT_BEGUN) claim.hasBegun = false
+    throw error
+  } finally {
+    endLimit()
+    if (claim.hasBegun) turn?.release()
+  }
+}
+
+function drainOf({ lockspace }: RunClaim): Drain | undefined {
+  return NamedLockspace.contextOf(lockspace)?.manager.drain
+}
+
 /** Waits until the time is over, the lock is lost, or the signal aborts. */
 async function keep(lock: Lock, leftMs: () => number, signal?: AbortSignal): Promise<void> {
   if (!lock.held || leftMs() <= 0) return
   await untilAbort([lock.signal, signal], (stop) => timeoutClock.wait(leftMs(), stop))
-}
-
-/** Rejects if the marker could not be stored now. Otherwise a full cluster would let each call repeat the job. */
-async function isMarked({ marker, timeLeft, plan }: RunClaim, lock: Lock): Promise<boolean> {
-  const signal = eitherSignal(timeLeft().signal, lock.signal)
-  if (await marker?.isSet({ ...timeLeft(), signal })) return true
-  await marker?.compact(lock)
-  const timeoutMs = Math.min(timeLeft().timeoutMs ?? Infinity, plan.commitMs)
-  await marker?.probe(lock, deadline({ timeoutMs, signal }))
-  lock.assertHeld()
-  return false
-}
-
-/** The value block after the job. It lives only while other programs wait for the lock, and names the run that is done. */
-function doneValue({ plan }: RunClaim): Uint8Array {
-  return plan.series ? Buffer.from(`${plan.range.start}`) : Uint8Array.of(1)
-}
-
-/** With `takeOver`, only a job that is done keeps the others away. Returns the error for a marker that is not stored. */
-async function markDone(claim: RunClaim, lock: Lock, stays: boolean): Promise<Error | undefined> {
-  const failure = await claim.marker?.set(lock, deadline({ timeoutMs: claim.plan.commitMs })).then(
-    () => undefined,
-    (cause: unknown) => lossOf(lock) ?? unmarked(lock, cause),
-  )
-  const done = { value: doneValue(claim) }
-  // CR lets those that wait for PW read the value at once. It keeps all other callers out.
-  await (stays ? lock.convert('CR', done) : lock.unlock(done)).catch(() => undefined)
-  return failure
-}
-
-/** The cause itself would mislead: a timeout says that nothing has run, and a closed session asks for another call. */
-function unmarked({ resource }: Lock, cause: unknown): Error {
-  const why = `the job is done, but has no marker, so it may run again: do not repeat the call, and remove this cause: ${messageOf(cause)}`
-  return Object.assign(new LockRefusedError({ resource, mode: 'EX' }, why), { cause })
-}
-
-/** Waits for the lock; `undefined` when the job is done by then, or its period is over. */
-async function waitForTurn(claim: RunClaim, stays: boolean): Promise<Lock | undefined> {
-  // This lock keeps the value block. A program that loses it may have missed the end of the job.
-  const witness = await claim.tryInTime({ mode: 'NL', anyOrder: true })
-  try {
-    const lock = await acquireNested(claim.lockspace, claim.name, {
-      ...claim.timeLeft(),
-      mode: stays ? 'PW' : 'EX',
-      useValue: true,
-      label: recipeLabels.runOnce,
-    })
-    const done = lock.read(bytes)
-    const isDone = done.state === 'valid' && Buffer.compare(done.value, doneValue(claim)) === 0
-    const hasSeenAll = witness?.held === true
-    // Otherwise a job that outlasts its period would build a backlog. And a later run overwrites the value.
-    const mayBeLate = hasSeenAll && claim.plan.series?.kind !== 'period'
-    if (!isDone && (claim.isInTime || mayBeLate)) return lock
-    await lock[Symbol.asyncDispose]()
-    if (isDone || hasSeenAll) return undefined
-    throw claim.tooLate()
-  } finally {
-    witness?.release()
-  }
 }

@@ -246,6 +246,7 @@ describe('runOnce', () => {
     expect(await runOnce(there, 'nightly', job, { atLeastMs: 200 })).toBe(false)
     end.abort()
     expect(await running).toBe(true)
+    await there.request('nightly', String)
 
     expect(await runOnce(there, 'nightly', job, { atLeastMs: 0 })).toBe(true)
     expect(job).toHaveBeenCalledTimes(2)

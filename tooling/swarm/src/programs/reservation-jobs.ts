@@ -1,5 +1,6 @@
 /** Tickets and markers that last through whole faults. Each has a name of its own, so the job knows its state. */
-import { handOver, OrphanNotFoundError, redeem } from '@holdfast/client'
+import { handOver, LockRefusedError, OrphanNotFoundError, redeem } from '@holdfast/client'
+import { runJob } from '@holdfast/client/internal'
 import { runOnce } from '@holdfast/client/recipes'
 import { Violation } from '../checkers/checker.ts'
 import { ABORT_REASON, type Job, type JobContext, take } from './jobs.ts'
@@ -133,20 +134,45 @@ const PERIOD_MS = 1_000
 /** Enough periods that a late clock meets markers which are compacted. */
 const SKEW_MS = 12 * PERIOD_MS
 
-/** Timers fire early, late or at any phase, on clocks that differ by many periods. No period may begin twice. */
-const periodicRun: Job = async ({ cluster, checker, random }) => {
-  const begun = begunIn.get(checker) ?? new Set()
-  begunIn.set(checker, begun)
+/** In each world, how many calls of each period have given no answer. Each of them may have left a marker without a run. */
+const unansweredIn = new WeakMap<object, Map<number, number>>()
+
+/**
+ * Timers fire early, late or at any phase, on clocks that differ by many periods. No period may begin twice, and none may
+ * count as begun if it has not.
+ */
+const periodicRun: Job = async (context) => {
   for (let calls = 0; calls < 4; calls += 1) {
-    const period = Math.ceil(Math.max(1, timeOfDay() + random.below(SKEW_MS)) / PERIOD_MS)
-    const dueAt = period * PERIOD_MS + random.pick([-5, 0, random.below(0.9 * PERIOD_MS)])
-    await runOnce(cluster.lockspace(MARKED), 'report', { everyMs: PERIOD_MS, dueAt }, async () => {
-      if (begun.has(`${period}`) && checker.keepsReservations)
-        throw new Violation('programs', `the job has begun twice in period ${period}`)
-      begun.add(`${period}`)
-      await delay(random.below(random.pick([10, 10, 2 * PERIOD_MS])))
-    })
+    const at = Math.max(1, timeOfDay() + context.random.below(SKEW_MS))
+    await runPeriod(context, Math.ceil(at / PERIOD_MS))
   }
+}
+
+async function runPeriod({ cluster, checker, random }: JobContext, period: number): Promise<void> {
+  const begun = begunIn.getOrInsertComputed(checker, () => new Set())
+  const unanswered = unansweredIn.getOrInsertComputed(checker, () => new Map())
+  const count = (change: number): void =>
+    void unanswered.set(period, (unanswered.get(period) ?? 0) + change)
+  const job = async (): Promise<void> => {
+    if (begun.has(`${period}`) && checker.keepsReservations)
+      throw new Violation('programs', `the job has begun twice in period ${period}`)
+    begun.add(`${period}`)
+    await delay(random.below(random.pick([10, 10, 2 * PERIOD_MS])))
+  }
+  const dueAt = period * PERIOD_MS + random.pick([-5, 0, random.below(0.9 * PERIOD_MS)])
+  let isLeftOut = false
+  const leaveOut = (): void => {
+    isLeftOut = true
+  }
+  count(1)
+  const call = [job, { everyMs: PERIOD_MS, dueAt }] as const
+  await runJob(cluster.lockspace(MARKED), 'report', call, leaveOut).catch((error: unknown) => {
+    if (!LockRefusedError.is(error) || !error.message.includes('cannot tell')) throw error
+    leaveOut()
+  })
+  count(-1)
+  if (!isLeftOut && !begun.has(`${period}`) && unanswered.get(period) === 0)
+    throw new Violation('programs', `period ${period} counts as begun, but nobody has run it`)
 }
 
 /** Each ticket of one world's backlog is tried again and again, so also several restarts after its use. */

@@ -317,7 +317,9 @@ function secretIn(call: SessionCall): string | undefined {
   return call.kind === 'ticket' ? offerIn(call.ticket)?.secret : undefined
 }
 
-/** Replaces the real host name and pid, on which a run must not depend. */
+/** Replaces the real host name and pid, on which a run must not depend. The owner of a marker names the host, too. */
 export function withoutProcess(call: SessionCall, { pid }: Process): SessionCall {
+  if (call.kind === 'request' && call.owner?.startsWith('by '))
+    return { ...call, owner: 'by swarm' }
   return call.kind === 'introduce' ? { ...call, host: 'swarm', pid } : call
 }

@@ -14,6 +14,7 @@ export interface ChildOptions extends Launch, EndingOptions {
   readonly leavesRunning: boolean
   /** Called when the command has ended while these processes of it still run. */
   readonly onLeftBehind: (processes: readonly number[]) => void
+  readonly onStarted: () => void
   /** Called when the command could not be started. */
   readonly onNotStarted: (error: NodeJS.ErrnoException, exitCode: number) => void
 }
@@ -44,6 +45,7 @@ export async function runChild(options: ChildOptions): Promise<number> {
       return exitCode
     }
     const ending = endWithinLease(work, options)
+    options.onStarted()
     const code = await work.code
     if (ending.hasBegun()) await Promise.race([work.ended(), ending.over])
     else if (!leavesRunning) await Promise.race([awaitOtherProcesses(work, options), ending.over])

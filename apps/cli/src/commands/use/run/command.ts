@@ -37,7 +37,7 @@ export function addRun(program: Command, onExitCode: (code: number) => void): vo
     .option('--slots <count>', 'how many may run at a time; use the same number everywhere')
     .option(
       '--every <time>',
-      'run the command once in each period of this length, on whichever machine is first; implies -n',
+      'run the command once in each period of this length, on whichever machine is first',
     )
     .option('--tick <name>', 'the same, for a planned time, or the name of a rare run: 2027-01')
     .option('--at-least <time>', 'the same, but no sooner than this time after the last run')

@@ -57,6 +57,8 @@ export interface LockOfRun {
   readonly cluster: Cluster
   readonly lock: Lock
   readonly hasBackup: boolean
+  /** For a job. Unless its command has begun, the disposal leaves the run to others. */
+  readonly claim?: RunClaim
 }
 
 /**
@@ -88,24 +90,35 @@ async function claimJob(request: LockRequest, job: RunName): Promise<LockOfRun> 
   const { space, waitMs = Number.POSITIVE_INFINITY } = options
   const [dueAt, endsAt] = [Date.now(), performance.now() + waitMs]
   const cluster = await connectToLock(request, Math.min(waitMs, planRun(job, dueAt).claimMs))
+  const timeoutMs = Math.max(endsAt - performance.now(), ANSWER_MS)
+  const terms = { ...job, dueAt, signal, timeoutMs, ...(options.noWait && { turnMs: ANSWER_MS }) }
+  const claim = new RunClaim(cluster.lockspace(space), name, terms)
   const waiting = new AbortController()
   void reportTrouble(cluster, request, waiting.signal).catch(() => undefined)
   try {
-    const timeoutMs = Math.max(endsAt - performance.now(), ANSWER_MS)
-    const terms = { ...job, dueAt, signal, timeoutMs }
-    const lock = await new RunClaim(cluster.lockspace(space), name, terms).take()
-    if (lock === undefined)
-      throw new NotGranted(false, options, (await whoHasIt(cluster, request)) ?? HAS_RUN, {})
+    const lock = await claim.take()
+    if (lock === undefined) throw await whyNotHere(cluster, request, claim)
     const hasBackup = await lock.backUp()
     signal.throwIfAborted()
-    return { cluster, lock, hasBackup }
+    return { cluster, lock, hasBackup, claim }
   } catch (error) {
+    await claim[Symbol.asyncDispose]()
     const failure = await whyNoJob(cluster, error)
     await cluster.close()
     throw failure
   } finally {
     waiting.abort()
   }
+}
+
+async function whyNotHere(cluster: Cluster, request: LockRequest, claim: RunClaim): Promise<Error> {
+  // The claim may have the lock itself.
+  await claim[Symbol.asyncDispose]()
+  const { name, options, terminal } = request
+  // Also with `-E 0`, because nobody else will do this run.
+  if (claim.skipped) terminal.tell(`${name}: ${claim.skipped}`, { event: 'skipped' })
+  const holder = await whoHasIt(cluster, request)
+  return new NotGranted(false, options, holder ?? (claim.skipped ? undefined : HAS_RUN), {})
 }
 
 /** The code of a busy lock would be wrong: with `-E 0` a job that ran nowhere would count as done. */

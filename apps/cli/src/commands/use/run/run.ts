@@ -11,6 +11,7 @@ import {
   nameOfText,
   SessionClosedError,
 } from '@holdfast/client'
+import type { RunClaim } from '@holdfast/client/internal'
 import { visible } from '@holdfast/session/internal'
 import type { Access } from '../../../access/access.ts'
 import { EXIT, ExitError } from '../../../io/exit-code.ts'
@@ -57,7 +58,7 @@ export async function run(request: RunRequest): Promise<number> {
   let deaf: NodeJS.Timeout | undefined
   try {
     const wanted = { name, holder, options, access, terminal, signal }
-    const { cluster, lock, hasBackup } = await waitForLock(wanted)
+    const { cluster, lock, hasBackup, claim } = await waitForLock(wanted)
     isGranted = true
     if (isVerbose) reportGranted(terminal, lock, hasBackup)
     // The command ends before its lease, so `lock.signal` may never abort.
@@ -67,10 +68,11 @@ export async function run(request: RunRequest): Promise<number> {
       reportLost(terminal, name, error)
     }
     try {
-      return await runUnder(lock, { launch, options, terminal, onLost, stop: stop.signal })
+      return await runUnder(lock, { launch, options, terminal, claim, onLost, stop: stop.signal })
     } finally {
       // The same stop, arriving again, must not cut the unlock short. A later one may.
       deaf = setTimeout(stop.end, SAME_STOP_MS)
+      await claim?.[Symbol.asyncDispose]()
       // A revocation waits for this call. It fails for a lost lock, which the exit code already reports.
       await lock.unlock().catch(() => undefined)
       await reportWhyLost(cluster, loss, terminal)
@@ -92,13 +94,14 @@ interface Job {
   readonly launch: Launch
   readonly options: RunOptions
   readonly terminal: Terminal
+  readonly claim: RunClaim | undefined
   /** Ends the wait of `--at-least`, also if it aborts during the command. */
   readonly stop: AbortSignal
   readonly onLost: (loss: LockLostError) => void
 }
 
 async function runUnder(lock: Lock, job: Job): Promise<number> {
-  const { launch, options, terminal, stop, onLost } = job
+  const { launch, options, terminal, claim, stop, onLost } = job
   const { command } = launch
   const { name, wholeName, graceMs, leavesRunning, isVerbose } = options
   const since = performance.now()
@@ -108,6 +111,11 @@ async function runUnder(lock: Lock, job: Job): Promise<number> {
     lock,
     graceMs,
     leavesRunning,
+    onStarted() {
+      claim?.begin()
+      // A lost lock ends the command anyway.
+      claim?.announce().catch(() => undefined)
+    },
     onNotStarted: (error, exitCode) =>
       printExitError(notStarted(error, command), exitCode, terminal.json),
     onLost,

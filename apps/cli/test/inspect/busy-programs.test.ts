@@ -125,5 +125,5 @@ test('`why` tells the reservation of a ticket from that of a marker', async () =
   await cluster.close()
   const why = async (name: string) => (await holdfast('why', name)).stdout
   await expect.poll(() => why('parcel')).toContain('held by a hand-over ticket')
-  await expect.poll(() => why('nightly')).toContain('held by a runOnce marker')
+  await expect.poll(() => why('nightly')).toContain('The job last ran at')
 })

@@ -40,7 +40,7 @@ export interface Step {
   readonly isSameTask?: boolean
 }
 
-interface Explanation {
+export interface Explanation {
   readonly sentences: readonly string[]
   readonly advice?: string
 }
@@ -87,14 +87,6 @@ export const explainSemaphore: typeof explain = (steps, path, named, survey) => 
     contended,
   })
   return { ...rest, sentences: [...lines, ...rest.sentences] }
-}
-
-/** Adds the marker of a job whose lock is still held. */
-export function withMarker(known: Explanation, job?: LockReport, marker?: LockReport): Explanation {
-  if (job === undefined || marker === undefined) return known
-  const sentence = `A runOnce marker on ${shownName(marker)} blocks this run of the job, even if that program ends.`
-  const { advice = `To repeat a failed run: ${releaseCommand(job.resource)}` } = known
-  return { sentences: [...known.sentences, sentence], advice }
 }
 
 /** Names the caller that keeps a free slot from the others. */
@@ -169,13 +161,7 @@ function describeEnd(step: Step, row: Summary | undefined): Explanation {
   const { holder, isAhead } = step
   if (isAhead) return { sentences: [] }
   const reserved = reservedFor(holder)
-  if (reserved === 'a runOnce marker')
-    return {
-      sentences: [
-        'The marker keeps the job from running twice for its period or tick. It blocks no later run.',
-      ],
-      advice: `To repeat a failed run: ${releaseCommand(holder.resource)}`,
-    }
+  if (reserved === 'a runOnce marker') return { sentences: [] }
   if (reserved !== undefined)
     return {
       sentences: [

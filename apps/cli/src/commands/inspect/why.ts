@@ -7,7 +7,6 @@ import {
   HOLDERS_MAX,
   isAuxiliary,
   keyOfSession,
-  kindOf,
   type Path,
   pathFrom,
   readSemaphore,
@@ -24,13 +23,8 @@ import { type Terminal, toJson } from '../../io/terminal.ts'
 import { findLocks, untilKnown } from '../queries/find-locks.ts'
 import { connectionsOf, findSessions, isStalled } from '../queries/find-sessions.ts'
 import { waitsIfKnown } from '../queries/find-waits.ts'
-import {
-  addressOf,
-  findMarker,
-  isMarker,
-  type NamedLock,
-  resolveLock,
-} from '../queries/named-lock.ts'
+import { addressOf, type NamedLock, resolveLock } from '../queries/named-lock.ts'
+import { findLastRun, withLastRun } from './last-run.ts'
 import { describeStalled } from './show.ts'
 import {
   type Disconnected,
@@ -38,7 +32,6 @@ import {
   explain,
   explainSemaphore,
   type Step,
-  withMarker,
 } from './why-text.ts'
 
 /** How many steps are shown. */
@@ -78,6 +71,7 @@ export async function why(cluster: Cluster, named: NamedLock, terminal: Terminal
   const stalled = sessions.filter(
     (one) => isStalled(one) && connectionsOf(one).some((name) => holders.has(name)),
   )
+  const lastRun = await findLastRun(cluster, last?.holder)
   if (terminal.json) {
     const detailed = await Promise.all(steps.map((step) => withDetails(cluster, step)))
     terminal.print(
@@ -87,17 +81,14 @@ export async function why(cluster: Cluster, named: NamedLock, terminal: Terminal
         semaphore: semaphore && summaryOf(locks),
         ...(disconnected.length > 0 && { disconnected }),
         ...(stalled.length > 0 && { stalled }),
+        ...(lastRun && { lastRun }),
       }),
     )
     return EXIT.ok
   }
   const explainChain = semaphore && !isCircle ? explainSemaphore : explain
-  const marker = await markerBeside(cluster, last?.holder)
-  const { sentences, advice } = withMarker(
-    explainChain(steps, path, { shown, locks }, survey),
-    last?.holder,
-    marker,
-  )
+  const chain = explainChain(steps, path, { shown, locks }, survey)
+  const { sentences, advice } = withLastRun(chain, steps, lastRun)
   // The advice is a command, which stays in one line so that it can be copied.
   const lines = [
     ...sentences,
@@ -106,12 +97,6 @@ export async function why(cluster: Cluster, named: NamedLock, terminal: Terminal
   ].flatMap((line) => wrap(line, terminal.screen))
   terminal.print([...lines, ...(advice === undefined ? [] : [advice])].join('\n'))
   return EXIT.ok
-}
-
-/** The marker of the job that this lock is held for. */
-async function markerBeside(cluster: Cluster, lock?: LockReport): Promise<LockReport | undefined> {
-  if (lock === undefined || kindOf(lock) !== 'runOnce' || isMarker(lock)) return undefined
-  return await findMarker(cluster, [addressOf(lock.resource)])
 }
 
 /** The waiting calls on the rows of these locks. For a semaphore all its locks: a caller has its turn before its slot. */

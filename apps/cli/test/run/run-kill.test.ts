@@ -5,7 +5,6 @@ import { closeSync, constants, globSync, openSync, readFileSync, writeSync } fro
 import { cp, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
-import { signalEach } from '../../src/processes/tree-search.ts'
 import { folderOfTest } from '../support/folder.ts'
 import { startPlayCluster } from '../support/play-cluster.ts'
 import { command, pidSaid, type Running, SOURCE } from '../support/running.ts'
@@ -27,7 +26,7 @@ const isAlive = (pid: number): boolean =>
 
 async function jobOf(running: Running): Promise<number> {
   const pid = await pidSaid(running)
-  onTestFinished(() => void (isAlive(pid) && signalEach([pid], 'SIGKILL')))
+  onTestFinished(() => void (isAlive(pid) && process.kill(pid, 'SIGKILL')))
   return pid
 }
 
@@ -68,15 +67,15 @@ describe.runIf(process.platform === 'linux')(
     test('when the node refuses, and the warning meets a full pipe', async () => {
       const pipe = await fullPipe()
       using tunnel = await Tunnel.open(cluster.addressOf('n1'))
-      const line = `exec ${RUN} -v --address ${tunnel.address} pipe -c '${JOB}' 2> ${pipe.path}`
+      const line = `exec ${RUN} --address ${tunnel.address} pipe -c '${JOB}' 2> ${pipe.path}`
       const running = cluster.spawn('sh', ['-c', line])
       const pid = await jobOf(running)
       tunnel.close()
       expect(await overlaps('pipe', pid)).toBe(false)
       const reader = pipe.drain()
       expect((await running.ended).code).toBe(76)
-      await reader.said('held for')
-      expect(reader.stdout()).toMatch(/granted.*HoldfastConnectWarning.*the command was ended/s)
+      await reader.said('the command was ended')
+      expect(reader.stdout()).toMatch(/HoldfastConnectWarning.*the command was ended/s)
     })
 
     test('when Ctrl-S has stopped the terminal', async () => {

@@ -142,7 +142,7 @@ async function findWebLock(
 }
 
 /** Asks for the exact name, because that of a long job's marker is a digest. */
-export async function findMarker(
+async function findMarker(
   cluster: Cluster,
   jobs: readonly ResourceAddress[],
 ): Promise<LockReport | undefined> {

@@ -40,22 +40,33 @@ func Connect(ctx context.Context, config *Config) (*Client, error) {
 	return client, nil
 }
 
-// Close refuses new calls, and ends the contexts of all locks. It waits, without
-// a limit, until each running [Work] has returned, and only then frees the locks
-// and ends a child agent. So inside a Work, write "go client.Close()".
+// Close refuses new calls, ends the contexts of the locks, and frees each lock
+// when its work has ended. It waits for each [Work] without a limit, and up to
+// 5 s for the Unlock of the other locks. One that is still held then stays until
+// its Unlock, or until the process ends.
+//
+// A job of [Client.RunOnce] that has begun goes on undisturbed, with the calls
+// that it makes, unless TakeOver will repeat it.
+//
+// Inside a Work, call [Client.CloseFrom].
 func (c *Client) Close() error {
+	return c.CloseFrom(context.Background())
+}
+
+// CloseFrom is like Close, but does not wait for the [Work] that was given ctx,
+// or for those around it. Their locks stay until they return. The end of ctx
+// does not limit the wait.
+func (c *Client) CloseFrom(ctx context.Context) error {
 	c.mu.Lock()
 	if !isClosed(c.closed) {
 		close(c.closed)
 	}
 	conn := c.conn
 	c.mu.Unlock()
-	if conn != nil {
-		conn.beginClose()
-		conn.awaitWork(reportWait)
-		conn.close(errClosing)
+	isInside := markClosers(ctx)
+	if conn != nil && conn.drain(isInside) && !isInside {
+		c.links.Wait()
 	}
-	c.links.Wait()
 	return nil
 }
 
@@ -94,11 +105,12 @@ func (c *Client) present(ctx context.Context) (*connection, error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if isClosed(c.closed) {
-		return nil, ErrClosed
-	}
-	if c.conn != nil && c.conn.loss() == nil {
+	isClosing := isClosed(c.closed)
+	if c.conn != nil && c.conn.loss() == nil && (!isClosing || hasBegunRun(locksOf(ctx))) {
 		return c.conn, nil
+	}
+	if isClosing {
+		return nil, ErrClosed
 	}
 	config, err := c.config.resolve()
 	if err != nil {
@@ -114,7 +126,9 @@ func (c *Client) present(ctx context.Context) (*connection, error) {
 	go func() {
 		defer c.links.Done()
 		<-conn.done
-		conn.awaitWork(func([]string) {}) // The end of the link frees the locks.
+		for len(conn.runningWork()) > 0 { // The end of the link frees the locks.
+			time.Sleep(workPoll)
+		}
 		link.close()
 	}()
 	return conn, nil

@@ -28,7 +28,7 @@ func connected(t *testing.T, config *Config) *Client {
 	t.Helper()
 	client, err := Connect(background, config)
 	must(t, err)
-	t.Cleanup(func() { client.Close() })
+	t.Cleanup(func() { abandon(client) })
 	return client
 }
 
@@ -265,10 +265,15 @@ func TestCloseEndsLocksAndWaits(t *testing.T) {
 	lock := take(t, a, &Options{Notify: true})
 	waiter := ask(background, a, t.Name(), nil)
 	<-lock.Blocking()
-	must(t, a.Close())
+	closed := later(a.Close)
+	<-lock.Context().Done()
 	is(t, lock.Check(), ErrLost)
 	is(t, <-waiter.result, ErrClosed)
 	is(t, try(a, "a", nil), ErrClosed)
+	time.Sleep(500 * time.Millisecond) // a rollback
+	is(t, try(b, t.Name(), nil), ErrBusy)
+	must(t, lock.Unlock(background))
+	must(t, <-closed)
 	take(t, b, nil)
 }
 

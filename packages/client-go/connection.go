@@ -56,6 +56,7 @@ type connection struct {
 
 // A call waits for its completion. Its settle runs before the next line is handled.
 type call struct {
+	message *message
 	settle  func(*reply) error
 	result  chan error
 	holders []Holder
@@ -232,7 +233,7 @@ func (c *connection) start(m *message, settle func(*reply) error) <-chan error {
 		result <- c.ended
 		return result
 	}
-	if c.isClosing && m.Kind != "unlock" && m.Kind != "cancel" {
+	if c.isClosing && !m.outlastsClose() {
 		result <- errClosing
 		return result
 	}
@@ -242,7 +243,7 @@ func (c *connection) start(m *message, settle func(*reply) error) <-chan error {
 	}
 	c.serial++
 	if m.Call = c.serial; c.send(m) {
-		c.calls[m.Call] = &call{settle: settle, result: result}
+		c.calls[m.Call] = &call{message: m, settle: settle, result: result}
 	} else {
 		result <- settle(&reply{Outcome: "refused", Reason: "a name, label or value is too long"})
 	}

@@ -65,7 +65,7 @@ func (l *Lock) convert(ctx context.Context, mode Mode, o ConvertOptions, own *re
 		return l.state()
 	}
 	m := &message{Kind: "convert", Lock: l.id, Mode: mode, NoQueue: o.Try, Invalidate: o.Invalidate}
-	m.Holds, m.Inferred = holds, inferred
+	m.Holds, m.Inferred, m.nest = holds, inferred, l.nest
 	m.limitBy(ctx)
 	result := l.startConversion(m, o, own)
 	c.mu.Unlock()

@@ -9,6 +9,8 @@ const lineBytesMax = 16384
 
 // A message is a line to the agent.
 type message struct {
+	nest []*Lock // the locks in which the call is nested
+
 	Kind       string  `json:"kind"`
 	Version    int     `json:"version,omitempty"`
 	Name       string  `json:"name,omitempty"`

@@ -24,6 +24,11 @@ type Lock struct {
 	has       atomic.Pointer[grant] // busy loops read it: see isValid
 	isWatched atomic.Bool           // somebody has a Done channel, as each derived context does
 
+	// See drain.go.
+	nest       []*Lock     // this lock, and those in which its request was nested
+	mustFinish bool        // it is that of a job that nobody would repeat
+	isCloser   atomic.Bool // its work has called CloseFrom
+
 	// The connection's mu guards the rest.
 	value    []byte
 	valid    bool
@@ -91,7 +96,7 @@ func (l *Lock) WantedRange() Range {
 // Only a single-node cluster needs this call.
 func (l *Lock) BackUp(ctx context.Context) error {
 	l.conn.mu.Lock()
-	result := l.conn.start(&message{Kind: "back-up"}, func(r *reply) error {
+	result := l.conn.start(&message{Kind: "back-up", nest: l.nest}, func(r *reply) error {
 		switch r.Outcome {
 		case "done":
 			return nil

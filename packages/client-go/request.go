@@ -62,6 +62,8 @@ func (c *connection) request(ctx context.Context, name string, m message) (*Lock
 		conn: c, name: name, useValue: m.UseValue, notifies: m.Notify, isScoped: m.Scoped,
 		blocking: make(chan Mode, 1), turn: make(chan struct{}, 1), done: make(chan struct{}),
 	}
+	l.nest, l.mustFinish = append([]*Lock{l}, locksOf(ctx)...), m.Kind == "run-once" && !m.TakeOver
+	m.nest = l.nest
 	m.Holds, m.Inferred = l.holds(ctx)
 	waits, probe := !m.NoQueue, m
 	// The agent finds no deadlock for a slot with a timeout, so a try tells afterwards whether it was busy.
@@ -148,6 +150,7 @@ func (l *Lock) settleRequest(r *reply) error {
 
 func (c *connection) query(ctx context.Context, m message) (*reply, error) {
 	var completion *reply
+	m.nest = locksOf(ctx)
 	c.mu.Lock()
 	c.serial++
 	m.Lock = c.serial

@@ -106,8 +106,10 @@ func TestALockIsGoneBeforeTheAgentHearsOfIt(t *testing.T) {
 	equal(t, isClosed(first), true)
 	is(t, unlocked.Check(), ErrUnlocked)
 	go s.client.Close()
+	<-second
+	go closed.Unlock(background)
+	s.complete(s.expect("unlock"), `"outcome":"unlocked"`)
 	s.expect("end")
-	equal(t, isClosed(second), true)
 	is(t, <-result, ErrLost)
 }
 

@@ -45,10 +45,24 @@ func newScript(t *testing.T, config Config) *script {
 	s.client = &Client{config: config, closed: make(chan struct{})}
 	s.client.now = func() time.Duration { return time.Duration(s.clock.Load()) }
 	t.Cleanup(func() {
-		s.client.Close()
+		abandon(s.client)
 		listener.Close()
 	})
 	return s
+}
+
+// abandon closes a client without waiting for the locks that its test has left.
+func abandon(client *Client) {
+	client.mu.Lock()
+	conn := client.conn
+	client.mu.Unlock()
+	if conn != nil {
+		conn.close(errClosing)
+		conn.mu.Lock()
+		conn.work = map[*Lock]time.Duration{}
+		conn.mu.Unlock()
+	}
+	client.Close()
 }
 
 func (s *script) accept() line {

@@ -69,6 +69,9 @@ func (o RunOnceOptions) request(name string) message {
 // the cluster is away it waits: to the end of the period, an hour for a tick, or
 // half of AtLeast, and at least 30 s. Then it fails with [ErrTooLate]. With TakeOver,
 // a job that is done but has no marker reports true and an error: it may run again.
+//
+// Without TakeOver, [Client.Close] lets the job finish. The end of ctx still ends
+// the job's context, so give it none that a stop signal cancels.
 func (c *Client) RunOnce(ctx context.Context, name string, o RunOnceOptions, job Work) (ran bool, err error) {
 	m := o.request(name)
 	lock, err := c.acquire(ctx, name, m)

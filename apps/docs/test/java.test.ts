@@ -1,9 +1,11 @@
 // @module-tag extended
-import { spawnSync } from 'node:child_process'
-import { globSync, mkdtempSync, rmSync } from 'node:fs'
+import { execFile, spawnSync } from 'node:child_process'
+import { globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { startStage } from '@holdfast/cli/internal'
 import { expect, onTestFinished, type TestContext, test } from 'vitest'
 import { startProgram } from './program.ts'
 
@@ -31,4 +33,41 @@ test('the client for Java is certified', async ({ skip }) => {
   const kit = startProgram(holdfast, ['certify', 'java', '-cp', compile(skip), 'Puppet'])
   const code = await kit.ended
   expect(code, kit.lines.join('\n')).toBe(0)
+})
+
+const STOP = `
+import java.time.Duration;
+class Stop {
+  static Holdfast.Lock take(Holdfast client, String name) throws Exception {
+    return client.lock(name, Holdfast.Mode.EX, Duration.ofMinutes(1));
+  }
+  public static void main(String[] words) throws Exception {
+    Holdfast client = Holdfast.connect("a"), rival = Holdfast.connect("b");
+    var early = take(client, "early");
+    var signal = early.lost().toCompletableFuture();
+    early.close();
+    System.out.println("signalled " + signal.isDone());
+    var lock = take(client, "x");
+    new Thread(client::close).start();
+    lock.lost().thenRunAsync(() -> {
+      try { Thread.sleep(500); } catch (InterruptedException error) { return; }
+      System.out.println("rolled back");
+      lock.close();
+    });
+    take(rival, "x");
+    System.out.println("passed on");
+    rival.close();
+  }
+}`
+
+test('the client for Java signals before an unlock, and closes after running work', async ({
+  skip,
+}) => {
+  const cwd = compile(skip)
+  writeFileSync(join(cwd, 'Stop.java'), STOP)
+  const stage = await startStage()
+  onTestFinished(() => stage.close())
+  const { env } = await stage.startAgent()
+  const { stdout } = await promisify(execFile)('java', ['-cp', '.', 'Stop.java'], { cwd, env })
+  expect(stdout).toBe('signalled true\nrolled back\npassed on\n')
 })

@@ -28,6 +28,7 @@ public final class Holdfast implements AutoCloseable {
     }
   }
 
+  private static final String CLOSED = "The program has closed the connection.";
   private static final long ORIGIN = System.nanoTime();
   private final Link link = new Link();
   private final CompletableFuture<Void> greeted = new CompletableFuture<>();
@@ -39,6 +40,9 @@ public final class Holdfast implements AutoCloseable {
   private long deadlineByDay;
   private long numbers;
   private String ended;
+  private boolean isClosing;
+  /** Completes when the program knows of each loss so far. Only then may those locks pass on. */
+  private CompletableFuture<Void> told = CompletableFuture.completedFuture(null);
 
   private Holdfast() throws IOException {}
 
@@ -77,20 +81,45 @@ public final class Holdfast implements AutoCloseable {
 
   /** False once the connection has ended. Further locks then need a new one. */
   public synchronized boolean isOpen() {
+    return isConnected() && !isClosing;
+  }
+
+  private boolean isConnected() {
     checkDeadline();
     return ended == null;
   }
 
-  /** Gives up all locks. */
-  @Override public void close() {
-    end("The program has closed the connection.");
+  /**
+   * Ends all waits, reports each lock as lost, and waits up to 5 s for the unlocks of other
+   * threads. A lock that is still held then stays until its unlock, or the end of the process.
+   */
+  @Override public synchronized void close() {
+    isClosing = true;
+    for (Lock lock : List.copyOf(locks.values())) {
+      if (lock.granted.completeExceptionally(new IOException(CLOSED))) lock.close();
+      lock.lost.complete(CLOSED);
+    }
+    try {
+      for (long until = now() + 5_000; now() < until && isHeldElsewhere(); ) wait(10);
+    } catch (InterruptedException error) {
+      Thread.currentThread().interrupt();
+    }
+    if (locks.isEmpty()) end(CLOSED);
+  }
+
+  private boolean isHeldElsewhere() {
+    return locks.values().stream().anyMatch(lock -> lock.taker != Thread.currentThread());
   }
 
   /** A granted lock. Close it to unlock. */
   public final class Lock implements AutoCloseable {
     private final long number = ++numbers;
+    private final Thread taker = Thread.currentThread();
     private final CompletableFuture<Void> granted = new CompletableFuture<>();
     private final CompletableFuture<String> lost = new CompletableFuture<>();
+    private final CompletableFuture<String> signal = new CompletableFuture<>();
+    /** After a loss the program's code runs in another thread, where it cannot hold up the pings. */
+    private final CompletableFuture<Void> signalled = lost.thenAcceptAsync(signal::complete);
     private OptionalLong token = OptionalLong.empty();
 
     private Lock() {}
@@ -107,23 +136,24 @@ public final class Holdfast implements AutoCloseable {
       }
     }
 
-    /** Completes with the reason when the lock is lost, and never after an unlock. */
+    /** Completes with the reason when the lock is lost or unlocked, before it passes on. */
     public CompletionStage<String> lost() {
-      // The program's code runs in another thread, where it cannot hold up the pings.
-      return lost.thenApplyAsync(reason -> reason);
+      return signal.copy();
     }
 
     /** Unlocks, and does not wait for the answer. */
     @Override public void close() {
+      signal.complete(lost.getNow("The program has unlocked."));
       synchronized (Holdfast.this) {
-        if (!isOpen() || locks.remove(number) == null) return;
+        if (!isConnected() || locks.remove(number) == null) return;
         call(Map.of("kind", "unlock", "call", ++numbers, "lock", number));
+        if (isClosing && locks.isEmpty()) end(CLOSED);
       }
     }
   }
 
   private synchronized Lock request(String name, Mode mode, Duration limit) throws IOException {
-    if (!isOpen()) throw new IOException(ended);
+    if (!isOpen()) throw new IOException(isClosing ? CLOSED : ended);
     Lock lock = new Lock();
     locks.put(lock.number, lock);
     long timeoutMs = Math.max(1, Math.min(limit.toMillis(), Integer.MAX_VALUE));
@@ -148,9 +178,9 @@ public final class Holdfast implements AutoCloseable {
 
   private synchronized void tick() {
     try {
-      for (; isOpen(); wait(25)) if (!locks.isEmpty()) pingIfDue();
+      for (; isConnected(); wait(25)) if (!locks.isEmpty()) pingIfDue();
     } catch (InterruptedException error) {
-      close();
+      end("The thread that pings was interrupted.");
     }
   }
 
@@ -164,14 +194,15 @@ public final class Holdfast implements AutoCloseable {
   }
 
   private synchronized void handle(Map<String, String> line) {
-    if (!isOpen()) return;
+    if (!isConnected()) return;
     String why = line.getOrDefault("detail", line.getOrDefault("reason", line.get("outcome")));
     switch (line.get("kind")) {
       case "hello" -> greeted.complete(null);
       case "pong" -> renew(number(line, "sent"), number(line, "trustMs"));
       case "completion" -> complete(line, why);
       case "lost" -> lose(number(line, "lock"), why);
-      case "recall" -> link.send(Map.of("kind", "heard", "recall", number(line, "recall")));
+      case "recall" ->
+          told.thenRun(() -> link.send(Map.of("kind", "heard", "recall", number(line, "recall"))));
       case "closed" -> end(why);
       default -> { }
     }
@@ -215,6 +246,7 @@ public final class Holdfast implements AutoCloseable {
     if (lock == null) return;
     lock.granted.completeExceptionally(new IOException(why));
     lock.lost.complete(why);
+    told = CompletableFuture.allOf(told, lock.signalled);
   }
 
   private synchronized void end(String why) {
@@ -222,7 +254,7 @@ public final class Holdfast implements AutoCloseable {
     ended = why;
     greeted.completeExceptionally(new IOException(why));
     for (long number : List.copyOf(locks.keySet())) lose(number, why);
-    link.close();
+    told.thenRun(link::close);
   }
 
   private static void await(CompletableFuture<Void> answer, Duration limit)

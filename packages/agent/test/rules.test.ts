@@ -1,11 +1,12 @@
+import { createRandom } from '@holdfast/primitives'
 import { expect, test } from 'vitest'
 import { readLine } from '../src/lines/read-line.ts'
 import { AgentMachine } from '../src/rules/agent-machine.ts'
 import { SpaceCounts } from '../src/rules/space-counts.ts'
 
 /** A machine whose program has said hello, and has a session that is trusted until 3,000. */
-function served(hello = {}, counts = new SpaceCounts()) {
-  const machine = new AgentMachine(counts, 0)
+function served(hello = {}, counts = new SpaceCounts(), mayBlockMsMax = Infinity) {
+  const machine = new AgentMachine(counts, 0, mayBlockMsMax)
   let now = 0
   const put = (input, at = now) => {
     now = at
@@ -280,4 +281,60 @@ test('the first grant comes with the extension', () => {
   const { put, ask, grant } = served({ mayBlockMs: 30_000 })
   put({ kind: 'trust', until: 5_050, baseUntil: 3_000 })
   expect(grant(ask(1))).toMatchObject([{ trustMs: 4_950 }, { outcome: 'granted' }])
+})
+
+const WATCH = { kind: 'watch', pid: 7, pidNamespace: 1, startTime: 5 }
+const SAMPLES = {
+  running: (progress) => ({ startTime: 5, isStopped: false, progress }),
+  frozen: (progress) => ({ startTime: 5, isStopped: false, progress }),
+  traced: (progress) => ({ startTime: 5, isStopped: true, progress }),
+  replaced: (progress) => ({ startTime: 6, isStopped: false, progress }),
+  unseen: () => undefined,
+}
+
+/** When the agent gives up on a silent holder whose process has one of these states in each second. */
+function endOfSilence(states, capMs) {
+  const { machine, put, say, ask, grant } = served({ mayBlockMs: 5_000 }, undefined, capMs)
+  say(WATCH)
+  grant(ask(1))
+  let progress = 0
+  for (const state of states) {
+    const at = machine.deadline()
+    const outputs = kinds(put({ kind: 'tick' }, at))
+    if (outputs.includes('closed')) return at
+    if (state !== 'frozen') progress += 1
+    // No sample gives the program a new deadline.
+    const answer = put({ kind: 'sampled', sample: SAMPLES[state](progress) })
+    expect([...outputs, ...answer]).toEqual(['sample'])
+  }
+}
+
+test('a watched holder loses its session 3 s plus mayBlockMs after it has last run', () => {
+  for (let seed = 1; seed <= 200; seed += 1) {
+    const random = createRandom(seed)
+    const runsForS = 2 + random.below(60)
+    // A tracer such as strace stops a running process again and again.
+    const isTraced = (at) => at % 3 === 2 && at < runsForS - 2 && random.chance(1, 2)
+    const run = Array.from({ length: runsForS }, (_, at) => (isTraced(at) ? 'traced' : 'running'))
+    const end = random.pick(['frozen', 'traced', 'replaced', 'unseen'])
+    const capMs = random.pick([Infinity, 5_000, 20_000])
+    const ranAt = (runsForS - 1) * 1_000
+    const at = endOfSilence([...run, ...Array(100).fill(end)], capMs)
+    expect(at, `seed ${seed}`).toBe(3_000 + Math.min(ranAt + 5_000, capMs))
+  }
+})
+
+test('a sample that never comes keeps no lock, and one at a time is taken', () => {
+  const { machine, put, say } = holding({ mayBlockMs: 5_000 })
+  say(WATCH)
+  expect([kinds(put({ kind: 'tick' }, 1_000)), machine.deadline()]).toEqual([['sample'], 8_000])
+})
+
+test('a running waiter keeps a lock that it gets after a long silence', () => {
+  const { put, say, ask, grant } = served({ mayBlockMs: 5_000 })
+  say(WATCH)
+  const open = ask(1)
+  for (let at = 1_000; at <= 20_000; at += 1_000)
+    if (put({ kind: 'tick' }, at).length > 0) put({ kind: 'sampled', sample: SAMPLES.running(at) })
+  expect(kinds(grant(open))).toEqual(['completion'])
 })

@@ -42,12 +42,13 @@ describe.skipIf(lacks('python3'))('with a cluster (needs python3)', () => {
     test.concurrent.each([
       'test/test_processes.py',
       'test/test_stops.py',
+      'test/test_watch.py -k running_program',
       'test/test_calls.py test/test_tasks.py test/test_unchanged.py test/test_waits.py',
       'test/test_rules.py test/test_decorator.py test/test_deadlocks.py test/test_reusable.py',
       'test/test_interrupts.py test/test_order.py',
       '-p holdfast.pytest_plugin test/test_recipes.py test/test_services.py',
     ])('passes %s', { tags: 'slow' }, async (files) => {
-      expect(await pytest(files.split(' '))).toMatch(/\d+ passed in/)
+      expect(await pytest(files.split(' '))).toMatch(/\d+ passed(, \d+ deselected)? in/)
     })
 
     // Only 3.14 runs signal handlers right after `__enter__`, and 3.11 never pauses for a fork.
@@ -68,7 +69,7 @@ describe.skipIf(lacks('python3'))('with a cluster (needs python3)', () => {
     })
   })
 
-  test.skipIf(lacks('pytest')).for(['busy', 'frameworks'])(
+  test.skipIf(lacks('pytest')).for(['busy', 'frameworks', 'watch'])(
     'passes test_%s.py (needs pytest)',
     async (file, { skip }) => {
       const output = await pytest(['-rs', `test/test_${file}.py`])

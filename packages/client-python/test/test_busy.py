@@ -33,6 +33,16 @@ def test_checks_pass_beside_busy_threads(name, program, threads, work):
     assert output(process) == "kept\n"
 
 
+def test_a_call_of_42_s_that_keeps_the_gil_costs_no_lock(name, program):
+    process = program(f"""
+        import ctypes
+        with lock({name!r}) as held:
+            ctypes.PyDLL(None).sleep(42)
+            print(held.check())
+    """)
+    assert output(process) == "None\n"
+
+
 def test_20000_tasks_cost_no_earlier_lock(name, program):
     process = program(f"""
         import asyncio

@@ -48,7 +48,7 @@ def test_a_block(name):
         assert attempt(name, timeout=Decimal("0.01")) == "LockBusy"
         assert attempt(bytearray(name.encode()), timeout=1e-9) == "LockBusy"
         assert attempt(name, space="other") == attempt(name, space=b"\xff") == "granted"
-    assert not held.lost.is_set()
+        assert not held.lost.is_set()
 
 
 @pytest.mark.parametrize("mode", MODES)

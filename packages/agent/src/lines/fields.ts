@@ -88,6 +88,11 @@ export const FORMS: ReadonlyMap<unknown, Form> = new Map(
     }),
     ping: form(['sent'], { sent: count }),
     heard: form(['recall'], { recall: count }),
+    watch: form(['pid', 'pidNamespace', 'startTime'], {
+      pid: count,
+      pidNamespace: count,
+      startTime: count,
+    }),
     request: form(NUMBERS, {
       ...first,
       ...params,

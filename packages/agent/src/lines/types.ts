@@ -4,7 +4,7 @@ import type { LockCall, LockMode, Outcome, RefusalCode } from '@holdfast/session
 
 export const PROTOCOL_VERSION = 1
 /** Rises with each addition that a client must know of before it uses it. */
-export const PROTOCOL_REVISION = 4
+export const PROTOCOL_REVISION = 5
 
 /** The calls that the agent runs with the client's high-level API. */
 export type RecipeKind = 'slot' | 'in-use' | 'lead' | 'run-once' | 'leader' | 'holders'
@@ -15,6 +15,15 @@ export interface Hello {
   readonly pid?: number
   readonly token?: string
   readonly mayBlockMs?: Millis
+}
+
+/** Names one process of a Linux machine, in any container and for all time. */
+export interface ProcessId {
+  readonly pid: number
+  /** The inode of `/proc/self/ns/pid`. */
+  readonly pidNamespace: number
+  /** Field 22 of `/proc/self/stat`. */
+  readonly startTime: number
 }
 
 /** A call with the program's own ids. `params` holds the remaining fields, in the session's format. */
@@ -46,6 +55,7 @@ export type ProgramLine =
   | Hello
   | { readonly kind: 'ping'; readonly sent: number }
   | { readonly kind: 'heard'; readonly recall: number }
+  | ({ readonly kind: 'watch' } & ProcessId)
   | CallLine
   | InvalidLine
 

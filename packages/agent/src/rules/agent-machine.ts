@@ -13,6 +13,7 @@
  * - A3: Nothing that ends a node's lease early is sent while the program's deadline may depend on it: see
  *   `gate.ts`.
  * - A4: A program that holds a lock and falls silent loses its session, but never before its deadline.
+ * - A5: After `watch`, a program is not silent while its process runs: see `process-watch.ts`.
  *
  * Without A2, for example, a program could apply the long deadline of an ended session to a lock of the next
  * session, and keep using that lock after the cluster has freed it.
@@ -30,6 +31,7 @@ import {
 } from '../lines/types.ts'
 import { Calls, DEFAULT_SPACE, OPEN_CALLS_MAX } from './calls.ts'
 import { Gate } from './gate.ts'
+import { ProcessWatch } from './process-watch.ts'
 import type { SpaceCounts } from './space-counts.ts'
 import { Sublease } from './sublease.ts'
 import type { AgentInput, AgentOutput, OpenCall, ProgramLock } from './types.ts'
@@ -44,6 +46,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
   readonly #sublease = new Sublease(this.#write)
   readonly #gate = new Gate<Port>(this.#sublease, this.#put)
   readonly #calls = new Calls(this.#put)
+  readonly #watch = new ProcessWatch()
   readonly #counts: SpaceCounts
   readonly #mayBlockMsMax: Millis
   #outputs: AgentOutput<Port>[] = []
@@ -80,7 +83,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
 
   deadline(): Instant | undefined {
     const own = this.#phase === 'closed' ? this.#gate.reliedUntil : this.#silentAt
-    return earliestOf(own, this.#gate.deadline())
+    return earliestOf(own, this.#sampleAt, this.#gate.deadline())
   }
 
   /** True while a stop would take a lock from the program. */
@@ -107,7 +110,15 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
   get #silentAt(): Instant | undefined {
     if (this.#phase === 'new') return this.#lastLineAt + HELLO_MS
     if (!this.#holds) return undefined
-    return this.#sublease.silentAt(this.#lastLineAt) // A4
+    const ranAt = Math.max(this.#lastLineAt, this.#watch.ranAt) // A5
+    const cappedAt = this.#sublease.silentAt(this.#lastLineAt, this.#mayBlockMsMax)
+    return Math.min(this.#sublease.silentAt(ranAt), cappedAt) // A4
+  }
+
+  get #sampleAt(): Instant | undefined {
+    // A waiter may be granted during its silence.
+    if (this.#phase !== 'serving' || this.#calls.isIdle) return undefined
+    return this.#watch.dueAt(this.#lastLineAt)
   }
 
   #review(now: Instant): void {
@@ -120,6 +131,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
       const detail = `this program sent no line for ${seconds} s: it was blocked or stopped for longer than it may be`
       this.#close({ reason: 'stalled', detail })
     }
+    if (now >= (this.#sampleAt ?? Number.POSITIVE_INFINITY)) this.#put(this.#watch.ask(now))
     this.#review(now)
     if (!this.#gate.isEmpty) this.#gate.release(now)
     if (!this.#gate.isEmpty && this.#phase === 'serving') this.#sublease.recall()
@@ -134,6 +146,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
     else if (input.kind === 'unlocked') this.#calls.forget(input.lock)
     else if (input.kind === 'blocking') this.#write({ ...input, lock: input.lock.own })
     else if (input.kind === 'lost') this.#onLost(input, now)
+    else if (input.kind === 'sampled') this.#watch.onSample(input.sample)
     else if (input.kind === 'holder') this.#write(input)
     else if (input.kind === 'connected') {
       this.#phase = 'serving'
@@ -155,6 +168,7 @@ export class AgentMachine<Port> implements Machine<AgentInput<Port>, AgentOutput
     else if (line.kind === 'wrong') this.#refuse(line)
     else if (line.kind === 'ping') this.#sublease.onPing(line.sent, this.#holds, now)
     else if (line.kind === 'heard') this.#sublease.onHeard(line.recall)
+    else if (line.kind === 'watch') this.#watch.process ??= line
     else if (line.kind === 'hello') this.#refuse({ reason: 'a connection has only one hello' })
     else if (this.#phase === 'connecting')
       this.#refuse({ ...line, reason: 'wait for the answer to hello' })

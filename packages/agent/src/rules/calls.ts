@@ -40,6 +40,10 @@ export class Calls {
     return this.heldCount + this.#unlocks.size > 0
   }
 
+  get isIdle(): boolean {
+    return this.heldCount + this.#open.size === 0
+  }
+
   /** The locks for which `hasLocks` is true. */
   get locks(): readonly ProgramLock[] {
     const held = [...this.#locks.values()].filter(({ isHeld }) => isHeld)

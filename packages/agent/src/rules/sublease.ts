@@ -55,8 +55,8 @@ export class Sublease {
   }
 
   /** When a holder that sends no further line counts as hung. Never before its deadline. */
-  silentAt(lastLineAt: Instant): Instant {
-    return Math.max(this.#grantedBaseUntil, lastLineAt + SILENCE_MS) + this.mayBlockMs
+  silentAt(since: Instant, mayBlockMs: Millis = this.mayBlockMs): Instant {
+    return Math.max(this.#grantedBaseUntil, since + SILENCE_MS) + mayBlockMs
   }
 
   /** The latest deadline for a pong. It includes the extension only as far as the program may stay silent. */

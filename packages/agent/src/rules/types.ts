@@ -9,9 +9,11 @@ import type {
   EndCause,
   Hello,
   Holder,
+  ProcessId,
   ProgramLine,
   Wanted,
 } from '../lines/types.ts'
+import type { ProcessSample } from './process-watch.ts'
 
 /** A lock of the program, from its request until it is gone. */
 export interface ProgramLock {
@@ -60,6 +62,8 @@ export type AgentInput<Port> =
   | { readonly kind: 'stop'; readonly why: EndCause }
   /** Answers `connect`. */
   | { readonly kind: 'connected' }
+  /** Answers `sample`, also if the process cannot be seen. */
+  | { readonly kind: 'sampled'; readonly sample: ProcessSample | undefined }
   /** Answers `find-session`: the session takes requests. */
   | { readonly kind: 'session-ready' }
   /** Precedes the session's `close`, and replaces the individual events for its locks and calls. */
@@ -90,6 +94,8 @@ export type AgentOutput<Port> =
   | CallOutput
   /** Reach a node for this program. Answer with `connected`, or with `stop`. */
   | { readonly kind: 'connect'; readonly hello: Hello }
+  /** Answer with `sampled`. */
+  | { readonly kind: 'sample'; readonly process: ProcessId }
   | { readonly kind: 'close-session' }
   /** The program no longer relies on any lock, and the last line is written. Close its connection. */
   | { readonly kind: 'finished' }

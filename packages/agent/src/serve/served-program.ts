@@ -19,10 +19,11 @@ import { type SessionCall, textOfName } from '@holdfast/session'
 import type { SessionPort, SessionPortEvents } from '@holdfast/session/internal'
 import { delay } from '@holdfast/transport/timers'
 import { endCauseOf } from '../lines/end-cause.ts'
-import type { EndCause, Hello, ProgramLine } from '../lines/types.ts'
+import type { EndCause, Hello, ProcessId, ProgramLine } from '../lines/types.ts'
 import { AgentMachine } from '../rules/agent-machine.ts'
 import type { SpaceCounts } from '../rules/space-counts.ts'
 import type { AgentInput, AgentOutput } from '../rules/types.ts'
+import type { Sampler } from './process-sampler.ts'
 import { RecipeCalls } from './recipe-calls.ts'
 import { makeCall } from './session-call.ts'
 
@@ -44,6 +45,8 @@ export interface Wire {
   write(text: string): void
   /** Called once, after the last line, when the program no longer relies on any lock. */
   close(): void
+  /** Looks at the process at the other end. */
+  readonly sample: Sampler
 }
 
 const RETRY_MS = 250
@@ -140,6 +143,7 @@ export class ServedProgram {
     else if (output.kind === 'hang-up') output.port.close(output.reason)
     else if (output.kind === 'connect') void this.#connect(output.hello)
     else if (output.kind === 'find-session') void this.#findSession()
+    else if (output.kind === 'sample') void this.#sample(output.process)
     else if (output.kind === 'release') this.#recipes?.release(output.lock)
     else if (output.kind === 'finished') this.#wire.close()
     else if (output.kind === 'close-session') {
@@ -147,6 +151,10 @@ export class ServedProgram {
       void this.#sessions?.close()
     } else if (session !== undefined && this.#recipes !== undefined)
       makeCall(session, this.#recipes, output.open, (input) => this.#put(input, session))
+  }
+
+  async #sample(process: ProcessId): Promise<void> {
+    this.#put({ kind: 'sampled', sample: await this.#wire.sample(process) })
   }
 
   async #connect(hello: Hello): Promise<void> {

@@ -6,6 +6,7 @@ import { Socket } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
 import { queueMicrotask, setImmediate, setTimeout } from '@holdfast/transport/timers'
 import { LineReader } from './line-reader.ts'
+import { createSampler, type Sampler } from './process-sampler.ts'
 import type { ServedProgram, Wire } from './served-program.ts'
 
 const LINES_PER_TURN = 128
@@ -21,6 +22,7 @@ const LAST_LINE_MS = 1_000
 export class StreamWire implements Wire {
   /** Resolves when the agent has closed both streams. */
   readonly closed: Promise<void>
+  readonly sample: Sampler = createSampler()
   readonly #closed = Promise.withResolvers<void>()
   readonly #input: Readable
   readonly #output: Writable

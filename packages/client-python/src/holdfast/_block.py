@@ -9,7 +9,7 @@ import weakref
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
-from ._connection import EXITING, Connection, Runner, Suspended
+from ._connection import EXITING, Connection, Runner, Suspended, run_in_progress
 from ._deadlocks import Waiter
 from ._decorator import decorate
 from ._errors import failure
@@ -46,6 +46,7 @@ class Block:
     #: The latest attempt, granted or not.
     _requested: Grant | None = None
     _reports_holds = True
+    _must_finish = False
     #: Whether a reusable lock enters it, which has more to do before it returns.
     _is_wrapped = False
 
@@ -149,6 +150,7 @@ class Block:
             held = self._requested = kind(self._name)
             held._uses_value, held._claim.resource = self._use_value, self._resource
             held._is_recipe, held._receipt, held._space = self._is_recipe, receipt, self._space
+            held._claim.must_finish, held._claim.run = self._must_finish, run_in_progress()
             if owner:
                 held._claim.runner = Runner(self._name, get_ident(), running_loop())
             if notify is not None:
@@ -231,7 +233,7 @@ class Block:
         if call is not None:
             yield call, now() + within
         # The child of a fork leaves the lock to its parent, and the exit keeps it for the block.
-        cause = claim.fields
+        cause = claim.loss()
         is_harmless = cause is None or cause is EXITING or cause.get("reason") == "forked"
         if kind is None and not is_harmless:
             held.check()

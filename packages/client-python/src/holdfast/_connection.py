@@ -21,6 +21,7 @@ import weakref
 from _queue import Empty, SimpleQueue
 from collections.abc import Callable
 from contextlib import suppress
+from contextvars import ContextVar
 from functools import partial
 from typing import Any, NamedTuple, Protocol
 
@@ -43,7 +44,11 @@ PROBE = 0.05
 WORK_WITHIN = 10.0
 #: Tells a block to end, while the agent still keeps its lock.
 EXITING: Fields = {"kind": "closed", "reason": "exit", "detail": "the program is ending"}
+#: Sets the event of a lock that was not lost, but unlocked.
+UNLOCKED: Fields = {"kind": "unlocked"}
 
+#: The claim of the job that the caller is part of, unless `take_over` would repeat that job.
+current_run: ContextVar[Claim | None] = ContextVar("holdfast_run", default=None)
 _decode = json.JSONDecoder().raw_decode
 
 
@@ -56,7 +61,7 @@ class Runner(NamedTuple):
 
 
 class Claim(Answer):
-    """A lock or a request, as its connection sees it. Its answer reports its loss."""
+    """A lock or a request, as its connection sees it. Its answer reports its end."""
 
     connection: Connection | None = None
     is_granted = is_given_up = is_lost = False
@@ -71,6 +76,9 @@ class Claim(Answer):
     #: The context managers around the block. Were they collected, they would unlock.
     managers: object = None
     runner: Runner | None = None
+    #: Whether it is a job that nobody would repeat, and such a job in which it is nested.
+    must_finish = False
+    run: Claim | None = None
     _kept_until = math.inf
 
     @property
@@ -85,11 +93,31 @@ class Claim(Answer):
             self.give(why)
             self.is_lost = True
 
+    def signal_exit(self) -> None:
+        """Needs the guard. A begun run that nobody would repeat may finish, with its locks."""
+        if not _is_at_work(self) and not _is_at_work(self.run):
+            self.lose(EXITING)
+
+    def give_up(self) -> None:
+        """Comes before the unlock, so that `lost` is set before the lock passes on."""
+        self.is_given_up = True
+        self.give(UNLOCKED if self.fields is None else self.fields)
+
     def loss(self) -> Fields | None:
         """Reads the clock first, because the keepalive thread may be late."""
         if self.connection is not None:
             self.connection.look_at_clock(not self.is_given_up and not self.is_lost)
-        return self.fields
+        fields = self.fields
+        return None if fields is UNLOCKED else fields
+
+
+def _is_at_work(run: Claim | None) -> bool:
+    return run is not None and run.must_finish and run.has_work and not run.is_lost
+
+
+def run_in_progress() -> Claim | None:
+    run = current_run.get()
+    return run if _is_at_work(run) else None
 
 
 class Call(Answer):
@@ -101,7 +129,7 @@ class Call(Answer):
     def __init__(self, connection: Connection, apply: Callable[[Fields], None] | None) -> None:
         self.wakers = []
         self.number = connection.next_number()
-        self.apply = apply
+        self.apply, self.run = apply, current_run.get()
         self._connection = connection
 
     def wait(self, until: float) -> None:
@@ -164,6 +192,7 @@ class Connection:
         "_unread",
         "_unsent",
         "_urgent",
+        "_watch",
         "child",
         "claims",
         "end",
@@ -183,7 +212,9 @@ class Connection:
         "wire",
     )
 
-    def __init__(self, channel: _socket.socket, child: Child | None, hello: Fields) -> None:
+    def __init__(
+        self, channel: _socket.socket, child: Child | None, hello: Fields, watch: Fields | None
+    ) -> None:
         self.pid = self._guard_pid = os.getpid()
         self.wire, self._urgent, self.child = Wire(channel), new_urgent_wire(channel), child
         self.guard = new_rlock()
@@ -216,6 +247,7 @@ class Connection:
         self._unread = b""
         self._unsent = bytearray()
         self._may_block = bool(hello.get("mayBlockMs"))
+        self._watch = watch
         self._lease = Lease()
         self._turn_until = self._swept_at = 0.0
         self._callers_read = self._is_napping = False
@@ -337,9 +369,11 @@ class Connection:
         self.end_calls(end)
 
     def end_calls(self, why: Fields) -> None:
-        """Needs the guard."""
-        for answer in [self.greeting, *self._calls.values()]:
-            answer.give(answer.fields or why)
+        """Needs the guard. The exit leaves a begun run its calls."""
+        self.greeting.give(self.greeting.fields or why)
+        for call in list(self._calls.values()):
+            if why is not EXITING or not _is_at_work(call.run):
+                call.give(call.fields or why)
 
     def _has_work(self) -> bool:
         return any(claim.has_work for claim in list(self.claims.values()))
@@ -548,6 +582,8 @@ class Connection:
             self.close("refused", f"the agent runs Holdfast {release}, which is too old: {step}")
             return
         self.scoped = ',"scoped":true' if revision >= 4 else ""
+        if self._watch and revision >= 5:
+            self._send(json.dumps(self._watch), self._urgent)
         self.is_greeted = True
         self.greeting.give(hello)
 

@@ -74,7 +74,7 @@ class lead(Queued):
             if not is_outage or self._timeout is not None:
                 raise error
             yield Answer(), now() + _OUTAGE_PAUSE
-        elif not term.lost.is_set() or (term._claim.cause or {}).get("reason") in _STOPS:
+        elif term._claim.loss() is None or (term._claim.cause or {}).get("reason") in _STOPS:
             raise error
         elif not isinstance(error, LockLost):
             logging.getLogger("holdfast").warning("work has failed after its term", exc_info=error)

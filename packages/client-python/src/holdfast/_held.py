@@ -47,7 +47,7 @@ class _Lost(threading.Event):
         return f"<lost: {self.is_set()}>"
 
     def is_set(self) -> bool:
-        return self._claim.loss() is not None
+        return self._claim.loss() is not None or self._claim.is_given_up
 
     isSet = is_set
 
@@ -94,7 +94,7 @@ class Grant:
         #: That of the last grant.
         self._receipt = Receipt()
         self._claim = Claim()
-        #: Is set before anybody else can get the lock. An unlock does not set it.
+        #: Is set before anybody else can get the lock, after a loss or by the unlock.
         self.lost: threading.Event = _Lost(self._claim)
 
     @property
@@ -121,7 +121,7 @@ class Grant:
         """Reads the clock, and raises `LockLost` unless the program may rely on the lock now."""
         if self._taker is not threading.current_thread():
             self.hand_over()
-        if self.lost.is_set() or self._claim.is_lost:
+        if self._claim.loss() is not None or self._claim.is_lost:
             raise loss(self.name, self._claim.cause or {})
         if self._claim.is_given_up:
             raise LockLost(f"the lock {self.name!r} is unlocked")
@@ -282,7 +282,7 @@ class Grant:
 
     def _send_unlock(self, connection: Connection, written: str) -> Call | None:
         # Under the guard, or the keepalive thread could unlock first, and without the value.
-        self._claim.is_given_up = True
+        self._claim.give_up()
         self.hand_over()
         connection.suspended.pop(self._number, None)
         body, call = f'"kind":"unlock","lock":{self._number}', None
@@ -361,6 +361,6 @@ class AsyncHeld(Grant):
         return await run_async(self._back_up(timeout))
 
     async def wait_lost(self) -> None:
-        """Returns when the lock is lost. After an unlock it never returns."""
+        """Returns when the lock is lost or unlocked."""
         if not self.lost.is_set():
             await self._claim.wait_async(math.inf)

@@ -12,10 +12,10 @@ from typing import NamedTuple
 import holdfast
 
 from ._child import Child
-from ._connection import EXITING, Connection, Runner
+from ._connection import EXITING, Connection, Runner, run_in_progress
 from ._errors import LockError
 from ._native import get_ident, guarded, is_only_thread, keepers, new_rlock, sleep
-from ._settings import MAY_BLOCK, Settings
+from ._settings import Settings
 from ._terms import check_seconds, check_text
 from ._waiting import now
 
@@ -43,8 +43,9 @@ def configure(
     """Replaces all settings for later locks. Existing locks stay as they are.
 
     Operators see `name`. `token` is a user's secret. The program keeps its locks while the whole
-    interpreter stalls for up to `may_block` seconds, 30 by default. It starts an agent for the
-    nodes at `address`, or uses the one at the socket `agent`.
+    interpreter stalls for up to `may_block` seconds. By default it keeps them while its agent sees
+    it run, and for 30 s otherwise. It starts an agent for the nodes at `address`, or uses the one
+    at the socket `agent`.
     """
     nodes = address if address is None or isinstance(address, str) else ",".join(address)
     path = None if agent is None else os.fspath(agent)
@@ -53,7 +54,7 @@ def configure(
     check_seconds(may_block, "time of may_block")
     if nodes and path:
         raise ValueError("give either address or agent: a running agent has its own nodes")
-    settings = Settings(name, token, MAY_BLOCK if may_block is None else may_block, nodes, path)
+    settings = Settings(name, token, may_block, nodes, path)
     guarded(_opening, _use_settings, settings)
 
 
@@ -80,6 +81,10 @@ def _retire_all() -> None:
         connection.resume()
 
 
+def _refuses_calls() -> bool:
+    return sys.is_finalizing() or (_is_exiting and run_in_progress() is None)
+
+
 def ready_connection() -> Connection | None:
     """The connection for a new lock, if it exists and its agent has greeted."""
     last = open_connection()
@@ -89,14 +94,14 @@ def ready_connection() -> Connection | None:
 def open_connection() -> Connection | None:
     for last in connections[-1:]:
         is_open = last.end is None and not last.is_retired and last.pid == os.getpid()
-        if is_open and not _is_exiting and not sys.is_finalizing():
+        if is_open and not _refuses_calls():
             return last
     return None
 
 
 def present_connection() -> Connection:
     """Opens that connection if need be. Its greeting may still be to come."""
-    if _is_exiting or sys.is_finalizing():
+    if _refuses_calls():
         raise LockError("no lock is granted while the interpreter shuts down: use `atexit`")
     unstarted: list[_ChildStart] = []
     try:
@@ -131,9 +136,9 @@ def _find_or_open(unstarted: list[_ChildStart]) -> Connection:
     settings = _settings
     if _test_agent:
         settings = settings._replace(agent=_test_agent, address=None, token=None)
-    hello, path = settings.hello(), settings.socket_path()
+    hello, watch, path = settings.hello(), settings.watch(), settings.socket_path()
     ours, theirs = (_dial(path), None) if path else _socket.socketpair()
-    connection = Connection(ours, None if path else Child(), hello)
+    connection = Connection(ours, None if path else Child(), hello, watch)
     if theirs and connection.child:
         flags = [f"--address={settings.address}"] if settings.address else []
         unstarted.append(_ChildStart(connection, connection.child, theirs, flags))
@@ -207,11 +212,10 @@ class _Drain:
 def _drain() -> None:
     global _is_exiting
     _is_exiting, report_at = True, now() + FIRST_REPORT
-    own = [one for one in connections if one.pid == os.getpid()]
-    if _signal_blocks(own):  # One of them may be waiting for another lock.
-        for connection in own:
+    if _signal_blocks():  # One of them may be waiting for another lock.
+        for connection in _own_connections():
             guarded(connection.guard, connection.end_calls, EXITING)
-    while names := _signal_blocks(own):
+    while names := _signal_blocks():
         if now() >= report_at:
             report_at = now() + REPORT_EVERY
             more = f" and {len(names) - 1} more" if names[1:] else ""
@@ -220,7 +224,11 @@ def _drain() -> None:
         sleep(0.005)
 
 
-def _signal_blocks(own: list[Connection]) -> list[str | bytes]:
+def _own_connections() -> list[Connection]:
+    return [one for one in connections if one.pid == os.getpid()]
+
+
+def _signal_blocks() -> list[str | bytes]:
     """Returns the names of those that still run. Those of this thread never will."""
     names: list[str | bytes] = []
     threads = sys._current_frames().keys() - keepers - {get_ident()}
@@ -228,10 +236,10 @@ def _signal_blocks(own: list[Connection]) -> list[str | bytes]:
     def runs(runner: Runner) -> bool:
         return runner.thread in threads and (not runner.loop or runner.loop.is_running())
 
-    for connection in own:
+    for connection in _own_connections():
         for claim in list(connection.claims.values()):
             if claim.runner and runs(claim.runner):
-                guarded(connection.guard, claim.lose, EXITING)
+                guarded(connection.guard, claim.signal_exit)
                 names += [claim.runner.name] if claim.has_work else []
     return names
 

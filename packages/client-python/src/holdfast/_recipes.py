@@ -5,14 +5,16 @@ from __future__ import annotations
 import json
 import math
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import contextmanager
 from datetime import date, timedelta
 from typing import TypeVar
 
 from ._block import Block
+from ._connection import current_run
 from ._decorator import Results, is_future, runner_of_result
 from ._errors import LockBusy, LockError
-from ._held import UNLOCK_WITHIN, AsyncHeld, Held
+from ._held import UNLOCK_WITHIN, AsyncHeld, Grant, Held
 from ._lockspace import without_defaults
 from ._terms import Fields, check_seconds, hex_of_name, wait_json
 from ._waiting import Steps
@@ -96,7 +98,7 @@ class Run(Queued):
         else:
             fields["tick"] = _text_of_tick(tick)
         Run.count += 1
-        self._take_over = take_over
+        self._must_finish = not take_over
         self._fields = json.dumps(fields)
 
     def _request(self) -> str:
@@ -110,10 +112,20 @@ class Run(Queued):
         return super()._leave(kind, more if kind else ',"done":true', within)
 
     def _check_unlock(self, answer: Fields | None) -> None:
-        if not self._take_over or (answer and answer.get("outcome") == "unlocked"):
+        if self._must_finish or (answer and answer.get("outcome") == "unlocked"):
             return
         why = (answer and (answer.get("reason") or answer.get("detail"))) or "no answer"
         raise LockError(f"the job {self._name!r} is done, but its marker is not confirmed: {why}")
+
+
+@contextmanager
+def _within(job: Grant) -> Iterator[None]:
+    outer = current_run.get()
+    current_run.set(job._claim if job._claim.must_finish else outer)
+    try:
+        yield
+    finally:
+        current_run.set(outer)  # `reset` would fail where the collector closes a coroutine.
 
 
 def _text_of_tick(tick: object) -> str:
@@ -147,7 +159,7 @@ def run_once(
     terms = (every, tick, at_least, due_at, take_over, leave_mark, return_early)
     held = None
     try:
-        with Results() as results, Run(name, space, timeout, *terms) as held:
+        with Results() as results, Run(name, space, timeout, *terms) as held, _within(held):
             results.append(check_finished(job(held)))
     except LockBusy as error:
         if held is not None or not error._is_denied:
@@ -175,7 +187,8 @@ async def run_once_async(
     try:
         with Results() as results:
             async with Run(name, space, timeout, *terms) as held:
-                results.append(check_finished(await job(held)))
+                with _within(held):
+                    results.append(check_finished(await job(held)))
     except LockBusy as error:
         if held is not None or not error._is_denied:
             raise

@@ -23,7 +23,7 @@ TOKEN_VARIABLES = (
 class Settings(NamedTuple):
     name: str | None = None
     token: str | None = None
-    may_block: float = MAY_BLOCK
+    may_block: float | None = None
     address: str | None = None
     agent: str | None = None
 
@@ -35,10 +35,25 @@ class Settings(NamedTuple):
         fields = {
             "name": self.name or _own_name(),
             "token": self.token or self._token_of_environment(),
-            "mayBlockMs": math.ceil(self.may_block * 1000),
+            "mayBlockMs": math.ceil(
+                1000 * (MAY_BLOCK if self.may_block is None else self.may_block)
+            ),
         }
         given = {field: value for field, value in fields.items() if value}
         return {"kind": "hello", "version": 1, "pid": os.getpid(), **given}
+
+    def watch(self) -> Fields | None:
+        """Asks the agent to keep the locks while this process runs, even without its pings."""
+        if self.may_block is not None:
+            return None
+        try:
+            with open("/proc/self/stat", "rb") as file:
+                start_time = int(file.read().rpartition(b")")[2].split()[19])
+            namespace = os.stat("/proc/self/ns/pid").st_ino
+        except OSError:
+            return None  # Only Linux shows its processes.
+        process = {"pid": os.getpid(), "pidNamespace": namespace, "startTime": start_time}
+        return {"kind": "watch", **process}
 
     def _token_of_environment(self) -> str | None:
         variable = next(filter(os.environ.get, TOKEN_VARIABLES), None)

@@ -4,8 +4,15 @@
  *
  * - When the agent confirms a session failover, the new node's lease covers the program's current deadline.
  * - The agent releases a dead program's locks at once, and a frozen one's soon after its deadline.
+ * - A program whose process the agent watches keeps its session through a block, but only while it runs.
  */
-import { type AgentLine, readLine, ServedProgram, SpaceCounts } from '@holdfast/agent/internal'
+import {
+  type AgentLine,
+  type ProcessSample,
+  readLine,
+  ServedProgram,
+  SpaceCounts,
+} from '@holdfast/agent/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
 import { Violation } from '../checkers/checker.ts'
 import { sessionClockOf } from './clock-steps.ts'
@@ -22,11 +29,30 @@ export interface PairSetup {
   readonly sockets: Sockets
   /** The delivery delay of a protocol line, because a busy machine schedules its reader late. */
   readonly latencyMs: Millis
+  /** True for a client like Python's, which has `mayBlockMs` and sends `watch`. */
+  readonly isWatched: boolean
   note(what: string, detail?: unknown): void
 }
 
 /** Longer than any session lease plus the silence that the agent tolerates. */
 const FROZEN_MS = 40_000
+/** Less would cap the session timeout. */
+const MAY_BLOCK_MS = 8_000
+
+/** What the agent finds under the PID of a program that sends no line. */
+const SAMPLES = {
+  running: (now) => ({ startTime: 1, isStopped: false, progress: now }),
+  stopped: () => ({ startTime: 1, isStopped: true, progress: 0 }),
+  frozen: () => ({ startTime: 1, isStopped: false, progress: 0 }),
+  /** A debugger holds one thread, and the others wait for it. */
+  traced: (now) => ({ startTime: 1, isStopped: true, progress: now }),
+  /** The PID has a new process, and a child of the program keeps the connection open. */
+  replaced: (now) => ({ startTime: 2, isStopped: false, progress: now }),
+  unseen: () => undefined,
+} satisfies Record<string, (now: Instant) => ProcessSample | undefined>
+
+export type ProcessState = keyof typeof SAMPLES
+export const PROCESS_STATES: readonly ProcessState[] = Object.keys(SAMPLES) as ProcessState[]
 
 export class AgentPair {
   readonly program: Process
@@ -39,6 +65,7 @@ export class AgentPair {
   #isOver = false
   #hasReportedLoss = false
   #confirms = 0
+  #state: ProcessState = 'stopped'
 
   constructor(setup: PairSetup, pid: number) {
     const { name, addresses, neighbours, clock } = setup
@@ -54,10 +81,12 @@ export class AgentPair {
       write: (text: string): void => {
         const line = JSON.parse(text) as AgentLine
         this.#hasReportedLoss ||= line.kind === 'lost'
+        if (line.kind === 'closed') this.#assertNotRunning(line.detail)
         setup.note('gets', line)
         toProgram(() => this.client.onLine(line))
       },
       close: (): void => this.#end(),
+      sample: (): Promise<ProcessSample | undefined> => this.#sample(),
     }
     const options = {
       addresses,
@@ -69,7 +98,21 @@ export class AgentPair {
       write: (line: object) => toAgent(() => this.#served.onLine(readLine(JSON.stringify(line)))),
       close: () => toAgent(() => this.#served.onGone()),
     }
-    this.client = new ThinClient(pipe, { name, pid })
+    const watch = { kind: 'watch', pid, pidNamespace: 1, startTime: 1 }
+    this.client = setup.isWatched
+      ? new ThinClient(pipe, { name, pid, mayBlockMs: MAY_BLOCK_MS }, watch)
+      : new ThinClient(pipe, { name, pid })
+  }
+
+  #sample(): Promise<ProcessSample | undefined> {
+    const { clock, latencyMs } = this.#setup
+    const sample = SAMPLES[this.program.isStalled ? this.#state : 'running'](clock.now())
+    return new Promise((resolve) => this.agent.after(latencyMs, () => resolve(sample)))
+  }
+
+  #assertNotRunning(detail = ''): void {
+    if (this.#state !== 'running' || !detail.includes('sent no line')) return
+    this.#setup.clock.after(0, () => fail(`the running ${this.#setup.name} was taken for hung`))
   }
 
   /** Lines keep their order, in whatever order a process that wakes up runs its timers. */
@@ -115,12 +158,16 @@ export class AgentPair {
     })
   }
 
-  /** Call this while the program holds a lock. */
-  freezeProgram(): void {
-    const { clock, name } = this.#setup
+  /** Silences a program that holds a lock. One that is `running` meanwhile makes a call that keeps the GIL. */
+  freezeProgram(state: ProcessState = 'stopped'): void {
+    const { clock, name, note } = this.#setup
+    note('falls silent', state)
+    this.#state = state
     this.program.stall(FROZEN_MS, true)
     clock.after(FROZEN_MS - 1, () => {
-      if (!this.#isOver && !this.#hasReportedLoss) fail(`the frozen ${name} still has its lock`)
+      this.#state = 'stopped'
+      if (state === 'running' || this.#isOver || this.#hasReportedLoss) return
+      fail(`the ${state} ${name} still has its lock`)
     })
   }
 

@@ -7,12 +7,17 @@ import type { Held } from './program-checker.ts'
 import { clearTimeout, performance, setTimeout } from './virtual-system.ts'
 
 const PING_MS = 250
+/** How long a client with `mayBlockMs` waits for a pong after its deadline. */
+const DOUBT_MS = 2_000
+const EXPIRED: LockEnd = { reason: 'stalled', detail: 'the deadline has passed' }
 export const THIN_SPACE = 'agents'
 
 type Completion = Extract<AgentLine, { readonly kind: 'completion' }>
 
 export interface ThinLock extends Held {
   readonly number: number
+  /** Called when the deadline passes, and when a later pong proves that the lock was kept. */
+  onDoubt?: (isInDoubt: boolean) => void
 }
 
 /** The call for a lock or a recipe. */
@@ -34,13 +39,17 @@ export class ThinClient {
   deadline: Instant = Number.NEGATIVE_INFINITY
   end: LockEnd | undefined
   readonly #pipe: Pipe
+  /** The line that a client like Python's sends after hello. Such a client does not give up at its deadline. */
+  readonly #watchLine: object | undefined
   readonly #calls = new Map<number, (completion: Completion | undefined) => void>()
-  /** For each held lock, the function that marks it as lost. */
-  readonly #locks = new Map<number, (end: LockEnd) => void>()
+  /** Each held lock, with the function that marks it as lost. */
+  readonly #locks = new Map<number, { lock: ThinLock; lose(end: LockEnd): void }>()
+  #doubtSince: Instant | undefined
   #numbers = 0
   #alarm: ReturnType<typeof setTimeout> | undefined
 
-  constructor(pipe: Pipe, hello: object) {
+  constructor(pipe: Pipe, hello: object, watchLine?: object) {
+    this.#watchLine = watchLine
     this.#pipe = pipe
     pipe.write({ kind: 'hello', version: 1, ...hello })
   }
@@ -59,6 +68,7 @@ export class ThinClient {
       this.#call(line, (completion) => {
         const lock = completion?.outcome === 'granted' ? this.#hold(request, completion) : undefined
         if (lock?.held === true) onHeld(lock)
+        else if (lock !== undefined) this.close(EXPIRED)
         resolve(lock?.held === true ? lock : undefined)
       }),
     )
@@ -72,7 +82,7 @@ export class ThinClient {
   close(end: LockEnd): void {
     if (this.end !== undefined) return
     this.end = end
-    for (const lose of [...this.#locks.values()]) lose(end)
+    for (const { lose } of [...this.#locks.values()]) lose(end)
     for (const settle of this.#calls.values()) settle(undefined)
     this.opened.resolve()
     this.#pipe.close()
@@ -83,7 +93,7 @@ export class ThinClient {
     if (line.kind === 'hello') this.#onHello()
     else if (line.kind === 'pong') this.deadline = line.sent + line.trustMs
     else if (line.kind === 'recall') this.#pipe.write({ kind: 'heard', recall: line.recall })
-    else if (line.kind === 'lost') this.#locks.get(line.lock)?.(line as LockEnd)
+    else if (line.kind === 'lost') this.#locks.get(line.lock)?.lose(line as LockEnd)
     else if (line.kind === 'closed') this.close(line as LockEnd)
     else if (line.kind === 'completion') {
       this.#calls.get(line.call)?.(line)
@@ -98,6 +108,7 @@ export class ThinClient {
       this.#pipe.write({ kind: 'ping', sent: Math.floor(performance.now()) })
       setTimeout(ping, PING_MS).unref()
     }
+    if (this.#watchLine !== undefined) this.#pipe.write(this.#watchLine)
     ping()
     this.opened.resolve()
   }
@@ -115,12 +126,12 @@ export class ThinClient {
   ): ThinLock {
     const [loss, token] = [new AbortController(), text === undefined ? undefined : BigInt(text)]
     const subject = { resource: { space: THIN_SPACE, name }, mode }
-    this.#locks.set(number, (end) => {
+    const lose = (end: LockEnd): void => {
       this.#locks.delete(number)
       loss.abort(new LockLostError(subject, token, end))
-    })
+    }
     const isHeld = (): boolean => this.#locks.has(number) && performance.now() < this.deadline
-    return {
+    const lock = {
       number,
       mode,
       token,
@@ -129,13 +140,23 @@ export class ThinClient {
         return isHeld()
       },
     }
+    this.#locks.set(number, { lock, lose })
+    return lock
   }
 
   readonly #watch = (): void => {
     if (this.#alarm !== undefined) clearTimeout(this.#alarm)
+    const now = performance.now()
+    this.#setDoubt(this.#watchLine !== undefined && this.holds && now >= this.deadline, now)
     if (!this.holds) return
-    const leftMs = this.deadline - performance.now()
-    if (leftMs <= 0) this.close({ reason: 'stalled', detail: 'the deadline has passed' })
-    else this.#alarm = setTimeout(this.#watch, leftMs).unref()
+    const endsAt = this.#doubtSince === undefined ? this.deadline : this.#doubtSince + DOUBT_MS
+    if (now >= endsAt) this.close(EXPIRED)
+    else this.#alarm = setTimeout(this.#watch, endsAt - now).unref()
+  }
+
+  #setDoubt(isInDoubt: boolean, now: Instant): void {
+    if (isInDoubt === (this.#doubtSince !== undefined)) return
+    this.#doubtSince = isInDoubt ? now : undefined
+    for (const { lock } of this.#locks.values()) lock.onDoubt?.(isInDoubt)
   }
 }

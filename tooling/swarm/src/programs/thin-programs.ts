@@ -4,8 +4,9 @@
  */
 import type { Cluster, Lock } from '@holdfast/client'
 import type { Random } from '@holdfast/primitives/internal'
+import { Violation } from '../checkers/checker.ts'
 import type { World } from '../world/world.ts'
-import { AgentPair, type PairSetup } from './agent-pair.ts'
+import { AgentPair, type PairSetup, PROCESS_STATES } from './agent-pair.ts'
 import { type Clock, Process } from './process.ts'
 import { connectTo } from './program.ts'
 import type { Entry, ProgramChecker } from './program-checker.ts'
@@ -55,6 +56,12 @@ const PAIR_FAULTS: readonly PairFault[] = [
   ...ENDS_AGENT,
 ]
 
+const silence: PairFault = (pair, random) => {
+  const state = random.chance(1, 3) ? 'running' : random.pick(PROCESS_STATES)
+  if (!pair.agent.isStalled) pair.freezeProgram(state)
+}
+const WATCHED_FAULTS: readonly PairFault[] = PAIR_FAULTS.flatMap((fault) => [fault, silence])
+
 /** A third of the worlds with programs has these, too. */
 export function createThinPrograms(environment: Environment): readonly Runner[] {
   const { world, sockets, members, clock, checker } = environment
@@ -62,6 +69,8 @@ export function createThinPrograms(environment: Environment): readonly Runner[] 
   if (!shared.chance(1, 3)) return []
   const turns = world.simulation.random('agent recipes').chance(1, 3) ? RECIPE_TURNS : LOCK_TURNS
   const scoped = world.simulation.random('scoped locks').chance(1, 3)
+  const isWatched = world.simulation.random('watched processes').chance(1, 3)
+  const pairFaults = isWatched ? WATCHED_FAULTS : PAIR_FAULTS
   const all = members.map(sockets.addressOf)
   const mayLose = world.options.mayLose === undefined
   const { crashesAlone, sessions } = world.options
@@ -77,9 +86,10 @@ export function createThinPrograms(environment: Environment): readonly Runner[] 
       clock,
       sockets,
       latencyMs: random.pick(mayLose ? [0.1, 5, 50] : [0.1, 5]),
+      isWatched,
       note: (what: string, detail?: unknown) => checker.note(name, what, detail),
     }
-    const faults = mayLose ? PAIR_FAULTS : []
+    const faults = mayLose ? pairFaults : []
     return new ThinProgram(setup, { checker, random, turns, faults, scoped })
   })
   return mayLose ? [...programs, new Revoker(environment, all, shared, turns)] : programs
@@ -141,6 +151,7 @@ class ThinProgram implements Runner {
     const lock = await client.lock({ ...request, scoped }, (held) => {
       entry = { process, key: `${THIN_SPACE}/${name}`, lock: held, ...(share && { share }) }
       checker.enter(entry)
+      followDoubts(checker, entry)
       if (share !== undefined) checker.assertWithinLimit(entry, share.slots)
       else if (held.mode === 'EX') checker.assertNewest(entry as unknown as Entry<Lock>)
     })
@@ -161,6 +172,18 @@ class ThinProgram implements Runner {
     }
     checker.leave(entry)
     await client.unlock(lock, unlock)
+  }
+}
+
+/** Checks wait while a lock is in doubt. A pong then vouches that nobody else has had the lock meanwhile. */
+function followDoubts(checker: ProgramChecker, entry: Entry<ThinLock>): void {
+  const { process, key, lock, share } = entry
+  lock.onDoubt = (isInDoubt) => {
+    if (isInDoubt) return checker.leave(entry)
+    checker.enter(entry)
+    if (share !== undefined) return checker.assertWithinLimit(entry, share.slots)
+    if (lock.mode === 'EX' && checker.lastTokenOf(key) !== lock.token)
+      throw new Violation('agents', `${process.program} went on with ${key} after another holder`)
   }
 }
 

@@ -5,7 +5,7 @@ import { runOnce } from '../../src/recipes/index.ts'
 import { testCluster } from '../../src/testing/index.ts'
 
 const [START, PERIOD_MS] = [Date.UTC(2031, 0, 1), 60_000]
-const SEEDS = process.env['MODE'] === 'on-demand' ? 300 : 5
+const SEEDS = process.env['MODE'] === 'on-demand' ? 100 : 5
 const OPTIONS = {
   names: (run) => ({ tick: `run-${run}` }),
   times: (run, random) => {

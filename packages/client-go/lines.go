@@ -46,6 +46,7 @@ type message struct {
 	DueAt     int64   `json:"dueAt,omitempty"`
 	TakeOver  bool    `json:"takeOver,omitempty"`
 	Done      bool    `json:"done,omitempty"`
+	Unused    bool    `json:"unused,omitempty"`
 
 	Inferred bool `json:"inferred,omitempty"`
 	Scoped   bool `json:"scoped,omitempty"`

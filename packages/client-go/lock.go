@@ -26,6 +26,7 @@ type Lock struct {
 
 	// See drain.go.
 	nest       []*Lock     // this lock, and those in which its request was nested
+	isRun      bool        // it is that of a job
 	mustFinish bool        // it is that of a job that nobody would repeat
 	isCloser   atomic.Bool // its work has called CloseFrom
 
@@ -140,7 +141,7 @@ func (l *Lock) release(m message) <-chan error {
 	}
 	l.giveUp(ErrUnlocked)
 	l.limitWork(unlockPatience)
-	m.Kind, m.Lock = "unlock", l.id
+	m.Kind, m.Lock, m.Unused = "unlock", l.id, m.Unused && l.isRun && c.revision >= 5
 	// The deadline counts until the answer, so that nobody waits for a stopped agent.
 	return c.start(&m, func(r *reply) error {
 		l.drop(ErrUnlocked)

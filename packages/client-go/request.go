@@ -3,6 +3,7 @@ package holdfast
 import (
 	"context"
 	"errors"
+	"log"
 	"math"
 	"time"
 )
@@ -62,7 +63,8 @@ func (c *connection) request(ctx context.Context, name string, m message) (*Lock
 		conn: c, name: name, useValue: m.UseValue, notifies: m.Notify, isScoped: m.Scoped,
 		blocking: make(chan Mode, 1), turn: make(chan struct{}, 1), done: make(chan struct{}),
 	}
-	l.nest, l.mustFinish = append([]*Lock{l}, locksOf(ctx)...), m.Kind == "run-once" && !m.TakeOver
+	l.isRun = m.Kind == "run-once"
+	l.nest, l.mustFinish = append([]*Lock{l}, locksOf(ctx)...), l.isRun && !m.TakeOver
 	m.nest = l.nest
 	m.Holds, m.Inferred = l.holds(ctx)
 	waits, probe := !m.NoQueue, m
@@ -94,7 +96,7 @@ func (c *connection) request(ctx context.Context, name string, m message) (*Lock
 	if err == nil {
 		return l, nil
 	}
-	l.release(message{})
+	l.release(message{Unused: true})
 	if mustProbe && err == context.DeadlineExceeded && c.isDenied(name, probe) {
 		err = &timeout{isBusy: true}
 	}
@@ -135,6 +137,9 @@ func (m *message) await(ctx context.Context, result <-chan error) error {
 }
 
 func (l *Lock) settleRequest(r *reply) error {
+	if l.isRun && r.Outcome == "denied" && r.Code == "busy" {
+		log.Printf("holdfast: the job %q has missed a run: %s", l.name, r.Reason)
+	}
 	if r.Outcome != "granted" {
 		l.drop(r.failure())
 	} else if l.gone == nil {

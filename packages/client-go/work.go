@@ -70,6 +70,10 @@ func (o RunOnceOptions) request(name string) message {
 // half of AtLeast, and at least 30 s. Then it fails with [ErrTooLate]. With TakeOver,
 // a job that is done but has no marker reports true and an error: it may run again.
 //
+// False without an error means that this very run has begun elsewhere. A period or
+// planned time is also skipped, and logged, while an earlier run is still at work.
+// Any other call waits for its turn.
+//
 // Without TakeOver, [Client.Close] lets the job finish. The end of ctx still ends
 // the job's context, so give it none that a stop signal cancels.
 func (c *Client) RunOnce(ctx context.Context, name string, o RunOnceOptions, job Work) (ran bool, err error) {
@@ -103,7 +107,11 @@ func (l *Lock) runAndRelease(ctx context.Context, work Work, success message) er
 // runAndUnlock unlocks with the fields of success only if work has succeeded.
 func (l *Lock) runAndUnlock(ctx context.Context, work Work, success message) (err, unlockErr error) {
 	defer l.release(message{}) // for a panic
-	err = l.run(ctx, work)
+	hasBegun := false
+	err = l.run(ctx, func(ctx context.Context, lock *Lock) error {
+		hasBegun = true
+		return work(ctx, lock)
+	})
 	state := l.Check()
 	// Close keeps the lock for the work, so it does not turn a success into a loss.
 	isHarmless := errors.Is(state, ErrUnlocked) || err == nil && errors.Is(state, errClosing)
@@ -115,7 +123,7 @@ func (l *Lock) runAndUnlock(ctx context.Context, work Work, success message) (er
 		}
 	}
 	if err != nil {
-		success = message{}
+		success = message{Unused: !hasBegun}
 	}
 	return err, await(ctx, l.release(success))
 }

@@ -141,6 +141,7 @@ class _Shell:
                 self._free(slot, held)
 
     def _free(self, slot, held):
+        held.lost.set()  # Threads that the block has started must stop before the lock passes on.
         self.send(slot, {"do": "unlock"})
         if held._is_abandoned:
             return

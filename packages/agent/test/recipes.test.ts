@@ -106,6 +106,17 @@ test('a job runs once for its period or tick, in any language', async () => {
   await ends(call('run-once', { lock: 3, name: 'named', everyMs: 1, tick: 'a' }), 'refused')
 })
 
+test('a run that is unused stays open, and a skipped one says why', { tags: 'slow' }, async () => {
+  const [{ call }, at] = [await programOf(agent), 1_800_000_000_000]
+  const run = (lock, time) => call('run-once', { lock, name: 'planned', tick: `${time}` })
+  await ends(run(1, at), 'granted')
+  const reason = expect.stringContaining('is skipped')
+  expect(await run(2, at + 1)).toMatchObject({ outcome: 'denied', code: 'busy', reason })
+  expect(await run(3, at)).not.toHaveProperty('code')
+  await ends(call('unlock', { lock: 1, unused: true }), 'unlocked')
+  expect(await runOnce(space, 'planned', { tick: at }, () => 1)).toBe(true)
+})
+
 test.for([true, false])('only a job that is not done is taken over: done %s', async (done) => {
   const [{ call }, name] = [await programOf(agent), `job-${done}`]
   const options = { atLeastMs: 0, takeOver: true }

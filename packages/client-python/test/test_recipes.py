@@ -112,6 +112,16 @@ def test_a_job_runs_once_for_its_period_or_tick(holdfast_kit):
             run_once("job", pytest.fail, **wrong)
 
 
+def test_a_time_is_skipped_and_logged_while_an_earlier_one_is_at_work(caplog):
+    noon = datetime(2031, 1, 1, 12, tzinfo=timezone.utc)
+    later, results = noon + timedelta(seconds=1), []
+    assert run_once("job", lambda _: results.append(run_once("job", id, tick=later)), tick=noon)
+    assert results == [False]
+    assert "the run of 2031-01-01T12:00:01.000Z is skipped" in caplog.text
+    assert run_once("job", id, tick=str(later))
+    assert not run_once("job", pytest.fail, tick=int(later.timestamp() * 1000))
+
+
 def test_a_job_whose_marker_is_refused_afterwards_raises(holdfast_kit):
     runs = []
     with pytest.raises(LockError, match=r"the job is done.*may run again"):

@@ -118,6 +118,7 @@ export const FORMS: ReadonlyMap<unknown, Form> = new Map(
       force: flag,
       orphan: flag,
       done: flag,
+      unused: flag,
       subtree: oneOf('with', 'below'),
     }),
     cancel: form(NUMBERS, { ...onLock, subtree: flag }),

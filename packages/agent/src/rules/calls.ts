@@ -10,10 +10,10 @@ const isFirst = ({ name, lock }: CallLine): boolean => name !== undefined && loc
 
 /** Refuses a call on a lock that only another kind of lock takes. */
 function misuseOf({ recipe }: ProgramLock, { kind, params }: CallLine): CallResult | undefined {
-  if (params['done'] !== undefined && recipe !== 'run-once')
-    return refused('only the unlock of a run-once has the field done')
+  if ((params['done'] ?? params['unused']) !== undefined && recipe !== 'run-once')
+    return refused('only the unlock of a run-once has the field done or unused')
   if (recipe === undefined) return undefined
-  const isPlain = Object.entries(params).every(([key, value]) => key === 'done' || value === false)
+  const isPlain = Object.entries(params).every(([key, value]) => ['done', 'unused'].includes(key) || value === false)
   if (kind !== 'convert' && isPlain) return undefined
   return refused(`the lock of a ${recipe} call takes only a plain unlock or cancel`)
 }

@@ -9,7 +9,7 @@ import type { Session, TaskLock } from '@holdfast/client/internal'
 import { failureOf } from '../lines/call-result.ts'
 import type { CallResult } from '../lines/types.ts'
 import type { AgentInput, OpenCall, ProgramLock } from '../rules/types.ts'
-import type { RecipeResult } from './recipes.ts'
+import type { LoanEnd, RecipeResult } from './recipes.ts'
 
 export type Emit = (input: AgentInput<never>) => void
 
@@ -22,9 +22,10 @@ export class RecipeRun {
   readonly #lock: ProgramLock | undefined
   readonly #emit: Emit
   readonly #stop = new AbortController()
-  readonly #returned = Promise.withResolvers<boolean>()
+  readonly #returned = Promise.withResolvers<LoanEnd>()
   /** The call that waits for the recipe: the first one, and later the unlock. */
   #open: OpenCall | undefined
+  #hasGranted = false
 
   constructor(session: Session, first: OpenCall, emit: Emit) {
     this.#session = session
@@ -38,11 +39,12 @@ export class RecipeRun {
   }
 
   /** See `RecipeContext`. */
-  lend(locks: readonly Lock[], token: bigint | undefined = locks[0]?.token): Promise<boolean> {
+  lend(locks: readonly Lock[], token: bigint | undefined = locks[0]?.token): Promise<LoanEnd> {
     const problem = this.#problemWith(locks)
     if (problem !== undefined) this.withdraw(problem)
     if (this.signal.aborted) return this.#returned.promise
     this.locks = locks
+    this.#hasGranted = true
     // A signal aborts synchronously, so the gate knows of the loss before the session's `give-up`.
     for (const { signal } of locks)
       signal.addEventListener('abort', () => this.#onLost(signal.reason))
@@ -78,14 +80,15 @@ export class RecipeRun {
     else {
       this.locks = []
       this.#open = open
-      this.#returned.resolve(params['done'] === true)
+      if (params['unused'] === true) this.#returned.resolve('unused')
+      else this.#returned.resolve(params['done'] === true ? 'done' : 'failed')
       this.#emit({ kind: 'unlocked', lock })
     }
   }
 
-  /** Ends the recipe's function as a failure. A run keeps its marker. */
+  /** Ends the recipe's function as a failure. A run that the program has got keeps its marker. */
   release(): void {
-    this.#returned.resolve(false)
+    this.#returned.resolve(this.#hasGranted ? 'failed' : 'unused')
   }
 
   /** Ends the recipe with all its waits. The program must not rely on its locks. */

@@ -1,10 +1,9 @@
 /** Maps the calls of the protocol to the recipes and queries of the Node.js client. */
 import type { Cluster, Lock, LockReport, Lockspace } from '@holdfast/client'
-import { enclosingLocks, leadOneTerm, partsOf } from '@holdfast/client/internal'
+import { enclosingLocks, leadOneTerm, NOT_BEGUN, partsOf, runJob } from '@holdfast/client/internal'
 import {
   leaderElection,
   type RunOnceOptions,
-  runOnce,
   semaphore,
   type Term,
 } from '@holdfast/client/recipes'
@@ -18,9 +17,12 @@ export interface RecipeContext {
   /** The fields of the line, which `fields.ts` has checked. */
   readonly params: Readonly<Record<string, unknown>>
   readonly signal: AbortSignal
-  /** Grants the locks to the program. Resolves once it cannot rely on them, with true if its job is done. */
-  lend(locks: readonly Lock[], token?: bigint): Promise<boolean>
+  /** Grants the locks to the program. Resolves once it cannot rely on them. */
+  lend(locks: readonly Lock[], token?: bigint): Promise<LoanEnd>
 }
+
+/** What the program has made of its locks. With `unused` it has provably begun no work under them. */
+export type LoanEnd = 'done' | 'failed' | 'unused'
 
 export interface RecipeResult extends CallResult {
   readonly holders?: readonly Holder[]
@@ -50,7 +52,7 @@ export const RECIPES: Readonly<Record<RecipeKind, Recipe>> = {
 
   async lead({ lockspace, name, params: { about = '', ...options }, signal, lend }) {
     // The lock has a newer token than the term, which its followers know.
-    const body = ({ token }: Term): Promise<boolean> => lend(enclosingLocks(), token)
+    const body = ({ token }: Term): Promise<LoanEnd> => lend(enclosingLocks(), token)
     // Only the program can run its body again.
     const campaign = { about: about as string, body, options: { ...options, signal } }
     await leadOneTerm(lockspace, name, campaign)
@@ -61,13 +63,18 @@ export const RECIPES: Readonly<Record<RecipeKind, Recipe>> = {
     // Clients of 0.4.0 send these two with every call.
     const { leaveMark: _, returnEarly: __, ...options } = params
     const job = async (lock: Lock): Promise<void> => {
-      if (!(await lend([lock]))) throw JOB_FAILED
+      const end = await lend([lock])
+      if (end !== 'done') throw end === 'unused' ? NOT_BEGUN : JOB_FAILED
     }
+    let denial: CallResult = { outcome: 'denied', reason: 'this run has begun elsewhere' }
+    const onSkip = (reason: string): void => {
+      denial = { outcome: 'denied', code: 'busy', reason }
+    }
+    const call = [job, { ...options, signal } as RunOnceOptions] as const
     try {
-      const ran = await runOnce(lockspace, name, { ...options, signal } as RunOnceOptions, job)
-      return ran ? UNLOCKED : { outcome: 'denied', reason: 'the job runs or has run elsewhere' }
+      return (await runJob(lockspace, name, call, onSkip)) ? UNLOCKED : denial
     } catch (error) {
-      if (error !== JOB_FAILED) throw error
+      if (error !== JOB_FAILED && error !== NOT_BEGUN) throw error
       return UNLOCKED
     }
   },

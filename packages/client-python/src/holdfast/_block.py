@@ -211,7 +211,8 @@ class Block:
             raise failure(self._name, answer, would_time_out=left is not None)
         finally:
             if self._held is not held:
-                held._drop(_DROPPED)
+                # The grant of a run may be on its way, and others must still do that run.
+                held._drop(_DROPPED, ',"unused":true' if self._must_finish else "")
             connection.waiting_tasks.pop(held, None)
             if waiter:
                 waiter.leave()

@@ -19,6 +19,7 @@ class LockBusy(LockError):
     __module__ = "holdfast"
     #: True if the call was not to wait, or its job has run elsewhere.
     _is_denied = False
+    _why_skipped: object = None
 
 
 class LockUnavailable(LockBusy):
@@ -80,6 +81,7 @@ def failure(
     elif reason in ("denied", "timed-out"):
         error = LockBusy(f"another program has the lock {name!r}")
         error._is_denied, reason = reason == "denied", "busy"
+        error._why_skipped = answer.get("code") == "busy" and answer.get("reason")
     else:
         deadlock = TimedDeadlock if would_time_out else LockDeadlock
         kind = deadlock if reason == "deadlock" else LockError

@@ -259,12 +259,12 @@ class Grant:
             why = answer and (answer.get("detail") or answer.get("reason") or answer["outcome"])
             raise LockError(f"the value of {self.name!r} may not be written: {why or 'no answer'}")
 
-    def _drop(self, why: Fields) -> None:
+    def _drop(self, why: Fields, more: str = "") -> None:
         """Unlocks without the holder's wish, and so tells it first. It never waits."""
         self._claim.lose(why)
         if sys is not None:  # The interpreter clears the modules at its end.
             self._claim.loss()
-        self._give_up()
+        self._give_up(more)
 
     def _give_up(self, written: str = "") -> Call | None:
         """Unlocks, or withdraws the request. After an interrupt, a second call finishes that.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import logging
 import math
 import time
 from collections.abc import Awaitable, Callable, Iterator
@@ -128,6 +129,12 @@ def _within(job: Grant) -> Iterator[None]:
         current_run.set(outer)  # `reset` would fail where the collector closes a coroutine.
 
 
+def _log_skip(name: str | bytes, denial: LockBusy) -> None:
+    if denial._why_skipped:
+        logger = logging.getLogger("holdfast")
+        logger.warning("the job %r has missed a run: %s", name, denial._why_skipped)
+
+
 def _text_of_tick(tick: object) -> str:
     if isinstance(tick, date):
         return tick.isoformat()
@@ -154,6 +161,8 @@ def run_once(
 
     That holds whatever becomes of the program that has begun it: only `take_over` repeats a job.
     Returns whether it ran here, as soon as it has ended. An error of the job is raised at once.
+    False means that this very run has begun elsewhere. A period or planned time is also skipped,
+    and logged, while an earlier run is still at work. Any other call waits for its turn.
     With `take_over`, a job that is done but has no marker raises `LockError`: it may run again.
     """
     terms = (every, tick, at_least, due_at, take_over, leave_mark, return_early)
@@ -164,6 +173,7 @@ def run_once(
     except LockBusy as error:
         if held is not None or not error._is_denied:
             raise
+        _log_skip(name, error)
     return held is not None
 
 
@@ -192,6 +202,7 @@ async def run_once_async(
     except LockBusy as error:
         if held is not None or not error._is_denied:
             raise
+        _log_skip(name, error)
     return held is not None
 
 

@@ -142,3 +142,19 @@ test('an adoption hears whether the orphan is on its way back, or has a new hold
     { outcome: 'not-found', reason: 'there is no orphan of that name and owner' },
   ])
 })
+
+test('of the two orphans after a crash in an adoption, neither keeps the other from being adopted', () => {
+  const alone = new World({ isRefereed: false })
+  const session = alone.session(1)
+  for (const backs of ['first#1', 'second#1']) {
+    const claim = JSON.stringify({ space: 'test', name: 'r', mode: 'EX', backs })
+    alone.node(1).engine.reserved.add(`p.${backs.slice(0, -2)}`, claim, 0)
+  }
+  for (const how of [{ orphan: true }, {}, {}]) {
+    const adopter = alone.adopt(session, 'r', 'EX')
+    alone.settle()
+    expect(outcomes(adopter)).toEqual(['granted EX'])
+    alone.unlock(adopter, how)
+    alone.settle()
+  }
+})

@@ -173,8 +173,10 @@ export class Placeholders {
   /** The reservation that an adoption asks for, if it can be redeemed. */
   find(request: MasterCopy, redeem: string | undefined): Reserved | undefined {
     const { resource, wanted } = request
-    if (redeem === undefined)
-      return this.orphansFor(request, redeem).find(({ claim }) => claim.mode === wanted?.mode)
+    // A crash during an adoption leaves two. One that waits for a real orphan must let the call have that.
+    const isReady = ({ claim, copy }: Reserved): boolean =>
+      claim.mode === wanted?.mode && !isHeld(copy as MasterCopy, isOrphan)
+    if (redeem === undefined) return this.orphansFor(request, redeem).find(isReady)
     const reserved = redeem.endsWith(endedByClient) ? this.byId.get(redeem.slice(0, -1)) : undefined
     const fits = reserved?.key === resource.key && reserved.claim.mode === wanted?.mode
     return fits && !reserved.backing && !this.unwanted.has(reserved.id) ? reserved : undefined
@@ -240,12 +242,13 @@ function placeholderOf({ copy }: Reserved): MasterCopy | undefined {
   return copy?.resource.tree.state === 'open' ? copy : undefined
 }
 
-/** True while a real lock conflicts with the placeholder. */
-function isHeld(placeholder: MasterCopy): boolean {
+/** True while a real lock of that kind conflicts with the placeholder. */
+function isHeld(placeholder: MasterCopy, isOfKind?: (lock: MasterCopy) => boolean): boolean {
   const { resource, granted = 'NL', range } = placeholder
   return [...resource.wholeHolders(), ...resource.parts].some(
     (other) =>
       !isPlaceholder(other) &&
+      isOfKind?.(other) !== false &&
       !isCompatible(granted, other.granted) &&
       overlaps(range, other.range) &&
       !haveSameOwner(placeholder, other),

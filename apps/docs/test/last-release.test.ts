@@ -42,6 +42,14 @@ function mixWithToday(): void {
     if (path.endsWith('.json')) fs.copyFileSync(join(ROOT, path), join(cwd, path))
     else fs.symlinkSync(join(ROOT, path), join(cwd, path))
   }
+  takeUpgradeSteps()
+}
+
+/** The changelog asks for this: a signal aborts at an unlock, too, so a listener checks its reason. */
+function takeUpgradeSteps(): void {
+  const [path, listener] = ['apps/docs/start/tutorial.md', 'lock.signal.onabort = () =>']
+  const checked = `${listener} lock.signal.reason.code === 'lock-lost' &&`
+  fs.writeFileSync(join(cwd, path), read(path).replace(listener, checked))
 }
 
 async function run(tool: string, ...args: string[]): Promise<string> {

@@ -96,7 +96,7 @@ function* dialerHandshake(socket: Socket, reader: FrameReader, dial: Dial): Hand
     dialed: true,
     isDirect: namesOf(socketPathOf(address)).some((path) => isDirect(socket, ends, path)),
   }
-  dial.open(socket, createTcpChannel(socket, reader, dial.limits, facts))
+  dial.open(socket, createTcpChannel(socket, reader, dial.limits, facts), socket)
 }
 
 /** A program may reach a socket through a link, as `/var/run` is one to `/run`. */

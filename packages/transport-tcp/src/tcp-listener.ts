@@ -46,6 +46,6 @@ function* admit(socket: Socket, reader: FrameReader, acceptor: Door, side: Side)
     socket.write(Buffer.concat([textFrame(WELCOME, verdict.proof, ends), framed(reply)]))
     if (remote === undefined) return void socket.end()
     const facts = { remote, dialed: false, tokenName: verdict.tokenName }
-    side.open(socket, createTcpChannel(socket, reader, side.limits, facts))
+    side.open(socket, createTcpChannel(socket, reader, side.limits, facts), socket)
   })
 }

@@ -74,7 +74,7 @@ function runHandshake(webSocket: WebSocket, dial: Dial, own: Answer | undefined)
     }
     const { remote } = answer
     const channel = createWebSocketChannel({ webSocket, ...upgraded, limits, remote, dialed: true })
-    dial.open(webSocket, channel)
+    dial.open(webSocket, channel, upgraded.socket)
   })
 }
 

@@ -88,7 +88,7 @@ function awaitHello(
     webSocket.send(reply)
     if (remote === undefined) return webSocket.close(POLICY_VIOLATION)
     const dialer = { remote, tokenName: admitted.tokenName, dialed: false }
-    open(webSocket, createWebSocketChannel({ webSocket, socket, limits, ...dialer }))
+    open(webSocket, createWebSocketChannel({ webSocket, socket, limits, ...dialer }), socket)
   })
 }
 

@@ -79,6 +79,11 @@ export interface Transport {
   dial(target: DialTarget, options?: { readonly signal?: AbortSignal }): Promise<Channel>
   /** Sets the function that gets each channel that another process opens. Call it before `listen`. */
   onChannel(accept: (channel: Channel) => void): void
+  /**
+   * Its listener and its open channels no longer keep the process alive. Without this method, a lock that outlasts
+   * `cluster.close()` does.
+   */
+  unref?(): void
   /** Closes every channel, and accepts no more. Resolves when nothing is left open. Idempotent. */
   close(): Promise<void>
 }

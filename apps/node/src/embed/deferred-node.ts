@@ -10,7 +10,7 @@ import type { LocalConnectOptions, LocalNode, Node } from '../run/node.ts'
 export function deferredNode(
   start: (closed: AbortSignal) => Promise<LocalNode>,
   limits: NodeOptions['clientLimits'],
-): Node {
+): Node & Pick<LocalNode, 'unref'> {
   const over = Promise.withResolvers<Awaited<Node['stopped']>>()
   let starting: Promise<LocalNode> | undefined
   let node: LocalNode | undefined
@@ -51,6 +51,7 @@ export function deferredNode(
     status: async () => await (await started()).status(),
     renewTls: async (tls) => await (await started()).renewTls(tls),
     reloadAccess: async () => await node?.reloadAccess(),
+    unref: () => node?.unref(),
     leave: (options) => stop((running) => running.leave(options)),
     close,
     [Symbol.asyncDispose]: close,

@@ -26,9 +26,8 @@ export type EmbedOptions = (StoreNodeOptions | NodeOptions) & {
   /** Ends deadlocks of nested calls with `LockDeadlockError`, as that option of `connect` does. Default false. */
   readonly detectDeadlocks?: boolean
   /**
-   * The signals that close the cluster, such as `['SIGTERM', 'SIGINT']`. The signals of all locks abort, and the
-   * locks stay until the program has unlocked them. The signal then ends the process, unless the program has a handler
-   * of its own for it. Default: none.
+   * The signals that close the cluster, such as `['SIGTERM', 'SIGINT']`. When `close` has returned, the signal
+   * ends the process, unless the program has a handler of its own for it. Default: none.
    */
   readonly closeOn?: readonly StopSignal[]
   /** The `drainMs` of `close`, for a signal of `closeOn`. Default: no limit. */
@@ -101,16 +100,22 @@ async function start(
   if (!thread) assertNoBlockLimit(mayBlockMs)
   const node = await nodeFor(ofNode, thread)
   const cluster = await node
-    .connect({ detectDeadlocks, trackWork: closeOn.length > 0 || Boolean(drainMs), ...connect })
+    .connect({ detectDeadlocks, ...connect })
     .catch(async (error: unknown) => {
       await node.close()
       throw error
     })
   let leaving: Promise<void> | undefined
-  const shutDown = ownShutdown(cluster, async () => {
-    leaving ??= leave(node, leaveMs)
-    await leaving
-    unwatch()
+  ownShutdown(cluster, {
+    async after() {
+      leaving ??= leave(node, leaveMs)
+      await leaving
+      unwatch()
+    },
+    unref() {
+      node.unref()
+      unwatch()
+    },
   })
   const closeSession = cluster.close.bind(cluster)
   const close = async (how?: CloseOptions): Promise<void> => {
@@ -118,10 +123,7 @@ async function start(
     await closeSession(how)
   }
   void node.stopped.then(onEnd)
-  const stop = (): Promise<void> => {
-    onEnd()
-    return shutDown(drainMs)
-  }
+  const stop = (): Promise<void> => close(drainMs === undefined ? {} : { drainMs })
   const unwatch = watchSignals({ signals: closeOn, stop })
   return Object.assign(cluster, { embedded: node, close })
 }
@@ -133,7 +135,7 @@ function isStopSignal(value: unknown): value is StopSignal {
 async function nodeFor(
   { lazy = false, ...given }: EmbedOptions | LazyEmbedOptions,
   thread: boolean,
-): Promise<Node> {
+): Promise<Node & Pick<LocalNode, 'unref'>> {
   if (typeof lazy !== 'boolean')
     throw new NodeError('lazy: the value must be true or false', { code: 'bad-options' })
   const begin = async (closed?: AbortSignal): Promise<LocalNode> => {

@@ -233,6 +233,10 @@ class RunningNode implements DaemonNode {
       throw new NodeError(`${this.name} did not leave: ${reason}`, { code: 'stopped' })
   }
 
+  unref(): void {
+    this.#incarnation?.unref()
+  }
+
   exit(): ProofOfDeath | undefined {
     this.#incarnation?.exit()
     return this.#options.register?.deaths?.()

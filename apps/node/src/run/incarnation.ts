@@ -5,6 +5,7 @@
 
 import { getHeapStatistics } from 'node:v8'
 import {
+  type Clock,
   createClockGuard,
   createPeerDirectory,
   createSystemClock,
@@ -18,7 +19,11 @@ import { unreachable } from '@holdfast/primitives/internal'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import type { NodeStatus } from '@holdfast/session/internal'
 import { type Channel, createPacketCodec, type Transport } from '@holdfast/transport'
-import { type RenewableTransport, SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
+import {
+  type RenewableTransport,
+  SHARED_FRAME_BYTES,
+  waitByTimer,
+} from '@holdfast/transport/internal'
 import { setImmediate, timeOfDay } from '@holdfast/transport/timers'
 import { acceptChannel } from '../gateway/accept-channel.ts'
 import { createGateway, GATEWAY_LIMITS, type Gateway } from '../gateway/gateway.ts'
@@ -79,7 +84,11 @@ export class RunningIncarnation {
   readonly #gateway: Gateway
   readonly #peers: PeerDirectory
   readonly #over = Promise.withResolvers<StartEnd>()
-  readonly #clock = createSystemClock()
+  #keepsAlive = true
+  readonly #clock: Clock = {
+    ...createSystemClock(),
+    after: (ms, task) => waitByTimer(ms, task, this.#keepsAlive),
+  }
   readonly #clockGuard = createClockGuard(this.#clock)
   readonly #peerWatch = new PeerWatch((event) => this.#notify(event), this.#clock.now)
   /** When the last call of a client came, and when the last pause between such calls ended. */
@@ -259,6 +268,11 @@ export class RunningIncarnation {
   /** Starts a graceful shutdown. `ended` resolves when it completes. */
   leave(permanent: boolean, withinMs: number): void {
     this.put({ kind: 'leave', permanent, withinMs, timeOfDay: timeOfDay() })
+  }
+
+  unref(): void {
+    this.#keepsAlive = false
+    this.transport.unref?.()
   }
 
   /** Stops, and tells the peers, without the event loop. */

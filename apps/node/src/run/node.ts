@@ -58,6 +58,8 @@ export interface LocalConnectOptions
 /** A node that can open the sessions of a cluster which its own `connect` has not made. */
 export interface LocalNode extends Node {
   openPort(options?: LocalConnectOptions): Promise<SessionPort>
+  /** The node and its open connections no longer keep the process alive. */
+  unref(): void
 }
 
 /** Why a node stopped. `reason` is human-readable. */

@@ -67,6 +67,11 @@ export class StoreTransport implements RenewableTransport {
     await this.#ofClients?.checkListener()
   }
 
+  unref(): void {
+    this.#ofPeers.unref?.()
+    this.#ofClients?.unref?.()
+  }
+
   onChannel(accept: (channel: Channel) => void): void {
     this.#accept = accept
   }

@@ -74,6 +74,10 @@ export class Rpc<Own extends Methods<Own>, Other extends Methods<Other>> {
     return Atomics.wait(done, 0, 0, timeoutMs) !== 'timed-out'
   }
 
+  unref(): void {
+    this.#port.unref()
+  }
+
   /** Rejects all pending and later calls. */
   close(error: Error): void {
     this.#closedWith ??= error

@@ -158,6 +158,11 @@ class ThreadedNode implements LocalNode {
     if (this.#closing === undefined) await this.#thread.call('reloadAccess')
   }
 
+  unref(): void {
+    this.#worker.unref()
+    this.#thread.unref()
+  }
+
   close(): Promise<void> {
     const terminate = (): Promise<void> => this.#terminate()
     this.#closing ??= this.#thread.call('close').then(terminate, terminate)

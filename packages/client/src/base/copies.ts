@@ -4,7 +4,7 @@
  */
 
 /** Raise this in a release that changes what is shared. Copies with different numbers use only the public API. */
-const LAYOUT = 1
+const LAYOUT = 2
 
 export function sharedSymbol(name: string): symbol {
   return Symbol.for(`holdfast.client.${LAYOUT}.${name}`)

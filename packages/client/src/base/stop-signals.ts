@@ -7,7 +7,8 @@
 import type { EventEmitter } from 'node:events'
 import { constants } from 'node:os'
 import type { Instant } from '@holdfast/primitives'
-import { performance } from '@holdfast/transport/timers'
+import { performance, queueMicrotask } from '@holdfast/transport/timers'
+import { inContext } from './callbacks.ts'
 import { assertCallback } from './check-options.ts'
 import { sharedValue } from './copies.ts'
 
@@ -27,17 +28,33 @@ interface Watcher {
   since?: Instant
 }
 
+/** The first signal since there are watchers. */
+interface FirstSignal {
+  readonly signal: StopSignal
+  /** True if the program has had a handler for it. */
+  readonly isHandled: boolean
+  readonly hadOtherListener: boolean
+}
+
+/** Shows whether a stop signal has come. */
+export interface Stop {
+  /** True if the first signal has found a listener that is not ours. Absent before that signal. */
+  hadOtherListener?: boolean
+}
+
 /** Two copies of this package share the handler, or each would take the other's for the program's. */
 const shared = sharedValue('stopSignals', {
   watchers: new Set<Watcher>(),
   handler: onSignal,
-  /** The first signal since there are watchers, and whether the program has had a handler for it. */
-  first: undefined as { readonly signal: StopSignal; readonly isHandled: boolean } | undefined,
+  observer: noteSignal,
+  onListenerChange,
+  stop: {} as Stop,
+  first: undefined as FirstSignal | undefined,
 })
 
 /**
- * Calls `stop` once, at the first SIGTERM or SIGINT. Repeated signals are ignored, but a second Ctrl-C ends the
- * process. Returns a function that removes the handler.
+ * Calls `stop` once, at the first SIGTERM or SIGINT. Repeated signals are ignored. A second Ctrl-C ends the process,
+ * unless it had another listener at the first signal. Returns a function that removes the handler.
  */
 export function onStopSignal(stop: () => unknown): () => void {
   assertCallback('the argument of onStopSignal', stop)
@@ -50,8 +67,10 @@ export function deferStopSignals(): () => void {
 }
 
 /** Returns a function for the end of the stop. */
-export function watchSignals(watcher: Watcher): () => void {
+export function watchSignals({ stop, ...given }: Watcher): () => void {
   const { watchers, handler } = shared
+  // A signal has the async context of its first listener, which may be that of any running callback.
+  const watcher = { ...given, ...(stop && { stop: inContext<void>(() => stop()) }) }
   const unwatched = (): readonly StopSignal[] =>
     [...new Set(watcher.signals)].filter((signal) => watchersOf(signal).length === 0)
   // Prepend, so that the program's `once` listeners are still registered when the handler counts them.
@@ -67,21 +86,64 @@ export function watchSignals(watcher: Watcher): () => void {
   }
 }
 
+/**
+ * The next stop, also if only the program's own listener gets its signal.
+ *
+ * Invariant: the observer changes nothing about a signal. It listens only beside another listener, and is gone when that runs.
+ */
+export function nextStop(): Readonly<Stop> {
+  if (shared.stop.hadOtherListener !== undefined) shared.stop = {}
+  for (const event of ['newListener', 'removeListener'])
+    if (process.listenerCount(event, shared.onListenerChange) === 0)
+      process.on(event, shared.onListenerChange)
+  for (const signal of STOP_SIGNALS) placeObserver(signal)
+  return shared.stop
+}
+
+function onListenerChange(event: unknown, listener: unknown): void {
+  const signal = STOP_SIGNALS.find((one) => one === event)
+  if (signal === undefined || listener === shared.observer || listener === shared.handler) return
+  // The program may raise the signal next, and count on its default action.
+  if (process.listenerCount(signal) === 1) process.off(signal, shared.observer)
+  queueMicrotask(() => placeObserver(signal))
+}
+
+function placeObserver(signal: StopSignal): void {
+  process.off(signal, shared.observer)
+  if (shared.stop.hadOtherListener === undefined && hasOtherListener(signal))
+    (process as EventEmitter).prependOnceListener(signal, shared.observer)
+}
+
+/** Returns whether another listener existed at the first signal. */
+function noteSignal(signal: StopSignal): boolean {
+  shared.stop.hadOtherListener ??= hasOtherListener(signal)
+  return shared.stop.hadOtherListener
+}
+
+function hasOtherListener(signal: StopSignal): boolean {
+  const own: readonly unknown[] = [shared.handler, shared.observer]
+  return (
+    process.listeners(signal).filter((one) => !own.includes(one)).length > signalExitListeners()
+  )
+}
+
 function watchersOf(signal: StopSignal): readonly Watcher[] {
   return [...shared.watchers].filter(({ signals }) => signals.includes(signal))
 }
 
 function onSignal(signal: StopSignal): void {
   const [watchers, now] = [watchersOf(signal), performance.now()]
-  const hasOtherListener = process.listenerCount(signal) - signalExitListeners() > 1
   const isLate = watchers.some(({ since = now }) => now - since >= REPEAT_MS)
-  const isHandled = hasOtherListener || watchers.some(({ isOfProgram }) => isOfProgram)
-  if (signal === 'SIGINT' && isLate && !hasOtherListener) {
+  const isHandled = hasOtherListener(signal) || watchers.some(({ isOfProgram }) => isOfProgram)
+  const hadOtherListener = noteSignal(signal)
+  shared.first ??= { signal, isHandled, hadOtherListener }
+  // Invariant: a SIGINT that another listener may have raised, after its own stop, is no second Ctrl-C.
+  const isOfOther = shared.first.hadOtherListener || hasOtherListener(signal)
+  if (signal === 'SIGINT' && isLate && !isOfOther) {
     process.off(signal, shared.handler)
     terminate(signal)
     return
   }
-  shared.first ??= { signal, isHandled }
   for (const watcher of watchers.filter(({ since }) => since === undefined)) {
     watcher.since = now
     watcher.stop?.()

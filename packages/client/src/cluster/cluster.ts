@@ -1,5 +1,5 @@
 import { inspect } from 'node:util'
-import type { NodeName } from '@holdfast/primitives'
+import type { Instant, NodeName } from '@holdfast/primitives'
 import {
   checkNodeVersion,
   isShape,
@@ -29,6 +29,7 @@ import { type Callbacks, SessionManager } from '../manager/session-manager.ts'
 import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
 import { pagesOf } from '../session/lists.ts'
 import { repeatInAnySession } from '../session/queries.ts'
+import { enclosingTasks } from '../session/running-tasks.ts'
 import { type LockQuery, listLocks } from './lock-list.ts'
 
 /** How to close a cluster. */
@@ -122,7 +123,10 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Aborts the signal of each running callback, waits until all have returned, and then ends the session. That frees
    * the locks from `acquire`, too. New and waiting calls reject with `SessionClosedError`, unless a callback needs
-   * them: see `trackWork` and `asRunningWork`. A callback may await `close`: the session then ends after it. Idempotent.
+   * them: see `asRunningWork`. A callback may await `close`: the session then ends after it. Idempotent.
+   *
+   * After a stop signal it also aborts the signals of locks from `acquire`, and waits for their unlock. It waits at
+   * most 5 s for those, and for Web Locks. They then stay until their unlock, but do not keep the process alive.
    */
   close(): Promise<void>
 }
@@ -165,12 +169,17 @@ export function clusterOf(manager: SessionManager): Cluster {
   return new ConnectedCluster(manager)
 }
 
-/** Closes at a stop signal. The program has not asked for that, so it also waits for the locks from `acquire`. */
-type Shutdown = (drainMs: number | undefined) => Promise<void>
+/** What the owner of an embedded node adds to each close of the cluster. */
+interface Shutdown {
+  /** Runs when the session has ended. */
+  after(): Promise<void>
+  /** Runs again and again while only locks that may be held for life keep the session open. */
+  unref(): void
+}
 
-/** For the owner of an embedded node: each close of the cluster ends with `after`. */
-export function ownShutdown(cluster: Cluster, after: () => Promise<void>): Shutdown {
-  return ConnectedCluster.ownShutdown(cluster, after)
+/** See `Shutdown`. */
+export function ownShutdown(cluster: Cluster, shutdown: Shutdown): void {
+  ConnectedCluster.ownShutdown(cluster, shutdown)
 }
 
 /** The callbacks of a cluster, for the owner of the node that it runs on. */
@@ -185,14 +194,14 @@ export function workOf(cluster: Cluster): Work {
   return ConnectedCluster.workOf(cluster)
 }
 
-function rulesOf(drainMs: number | undefined, isAtSignal: boolean): DrainRules {
-  if (drainMs !== undefined) return { limitMs: drainMs, signalsWork: false, awaitsAcquired: true }
-  return { limitMs: Infinity, signalsWork: true, awaitsAcquired: isAtSignal }
+function rulesOf(drainMs: number | undefined): DrainRules {
+  if (drainMs !== undefined) return { limitMs: drainMs, signalsWork: false }
+  return { limitMs: Infinity, signalsWork: true }
 }
 
 class ConnectedCluster implements Cluster {
   readonly #manager: SessionManager
-  #afterClose: (() => Promise<void>) | undefined
+  #shutdown: Shutdown | undefined
 
   constructor(manager: SessionManager) {
     this.#manager = manager
@@ -270,40 +279,60 @@ class ConnectedCluster implements Cluster {
 
   async close(given?: CloseOptions): Promise<void> {
     const { drainMs } = checkedOptions(isCloseOptions, closeOptionsIn(given), '`close`')
-    await this.#close(rulesOf(drainMs, false))
+    await this.#close(rulesOf(drainMs))
   }
 
   /** See `ownShutdown`. */
-  static ownShutdown(cluster: Cluster, after: () => Promise<void>): Shutdown {
+  static ownShutdown(cluster: Cluster, shutdown: Shutdown): void {
     const own = cluster as ConnectedCluster
-    own.#afterClose = after
-    return (drainMs) => own.#close(rulesOf(drainMs, true))
+    own.#shutdown = shutdown
   }
 
   static workOf(cluster: Cluster): Work {
     const { drain } = (cluster as ConnectedCluster).#manager
+    // No lock outlasts its node.
+    const rules: DrainRules = { ...rulesOf(undefined), awaitsWebLocks: true }
     return {
       get isOver(): boolean {
         return drain.isOver
       },
-      stop: () => drain.wait(rulesOf(undefined, false), timeoutClock.now(), true),
+      stop: () => drain.wait(rules, timeoutClock.now(), enclosingTasks()),
     }
   }
 
   async #close(rules: DrainRules): Promise<void> {
     const { drain, tasks } = this.#manager
-    const waits = rules.limitMs > 0 && (rules.awaitsAcquired || tasks.size > 0 || drain.hasBegun)
-    if (!waits && this.#afterClose === undefined) return await this.#endSession()
+    const mayHaveWork = drain.awaitsAcquired(rules) || tasks.size > 0 || drain.hasBegun
+    const waits = rules.limitMs > 0 && mayHaveWork
+    if (!waits && this.#shutdown === undefined) return await this.#endSession()
     const [since, onEnd] = [timeoutClock.now(), deferStopSignals()]
-    const end = (): Promise<void> => this.#endSession().finally(onEnd)
-    if (!waits || (await drain.wait(rules, since, true))) await end()
-    else void drain.wait(rules, since, false).then(end)
+    if (!waits || (await drain.wait(rules, since, enclosingTasks())))
+      await this.#endSession().finally(onEnd)
+    else void this.#endAfterWork(rules, since, onEnd)
+  }
+
+  /** Goes on after `close` has returned. `onEnd` lets a stop signal end the process, which lifelong locks do not delay. */
+  async #endAfterWork(rules: DrainRules, since: Instant, onEnd: () => void): Promise<void> {
+    const { drain } = this.#manager
+    if (await drain.wait(rules, since)) return await this.#endSession().finally(onEnd)
+    // Without this a node on another machine would keep the locks for their lease.
+    const atExit = (): void => void this.#manager.close()
+    process.once('exit', atExit)
+    onEnd()
+    await drain.linger(rules, since, {
+      unref: () => {
+        this.#manager.unref()
+        this.#shutdown?.unref()
+      },
+      end: () => this.#endSession(),
+    })
+    process.off('exit', atExit)
   }
 
   async #endSession(): Promise<void> {
     this.#manager.drain.isOver = true
     await this.#manager.close()
-    await this.#afterClose?.()
+    await this.#shutdown?.after()
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -328,6 +328,7 @@ async function dialOne(
     const mayBreak = !(channel.isDirect === true && isLocal)
     return {
       ...createChannelPort(channel, SHARED_FRAME_BYTES, sentMs),
+      unref: () => transport?.unref?.(),
       mayBreak,
       address,
       incarnation: channel.remote.incarnation,

@@ -128,6 +128,10 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     else this.execute(output)
   }
 
+  unref(): void {
+    for (const port of this.#ports.values()) port.unref?.()
+  }
+
   protected portOf(connection: number): SessionPort | undefined {
     return this.#ports.get(connection)
   }

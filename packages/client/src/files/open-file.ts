@@ -48,7 +48,7 @@ export interface OpenFile extends AsyncDisposable {
   readonly held: readonly LockedRange[]
   /**
    * Aborts with `LockLostError` when a range is lost, before the cluster can grant it again. Close the file then, and open it
-   * again. A file that holds nothing loses nothing.
+   * again. It also aborts before `close`, or an `unlock` of all that the owner has. The next grant then brings a new signal.
    */
   readonly signal: AbortSignal
   /** Waits until no other owner has a conflicting lock, as `F_OFD_SETLKW`. Rejects like `acquire` of a lockspace. */

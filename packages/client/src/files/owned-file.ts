@@ -9,7 +9,7 @@ import { randomBytes } from 'node:crypto'
 import { type Check, type Draft, isShape, isWord, option } from '@holdfast/primitives/internal'
 import { ContextAbortController } from '../base/callbacks.ts'
 import { checkedOptions, isSignal, isTimeLeft } from '../base/check-options.ts'
-import { LockDeniedError, textOfResource } from '../base/errors.ts'
+import { LockDeniedError, LockUnlockedError, textOfResource } from '../base/errors.ts'
 import { type Name, nameOf, resourceOf } from '../base/name.ts'
 import { deadline, eitherSignal, onAbort, type WaitOptions } from '../base/waiting.ts'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -67,10 +67,16 @@ export class OwnedFile implements OpenFile {
   readonly #file: FileAddress
   readonly #owner: Owner
   readonly #space: Lockspace
-  readonly #loss = new ContextAbortController()
+  readonly #loss = new AbortController()
+  /** Invariant: aborts before the last range is unlocked. The next grant begins another hold. */
+  #hold = new ContextAbortController()
   /** Aborts at a loss and at `close`, with the error for all further calls. */
   readonly #end = new AbortController()
-  readonly #pieces = new Pieces((span, limits) => this.#request(span, limits, true), this.#loss)
+  readonly #pieces = new Pieces(
+    (span, limits) => this.#request(span, limits, true),
+    this.#loss,
+    (reason) => this.#hold.abort(reason),
+  )
   /** Resolves when the last change has ended. `undefined` while none runs. */
   #lastChange: Promise<void> | undefined
   #closing: Promise<void> | undefined
@@ -87,8 +93,8 @@ export class OwnedFile implements OpenFile {
     this.#file = { ...file, name: typeof name === 'string' ? name : Uint8Array.from(name) }
     this.#space = file.cluster.lockspace(file.space)
     onAbort(this.#loss.signal, () => this.#end.abort(this.#loss.signal.reason))
-    // Otherwise each call would add and remove a listener of Node.js.
-    onAbort(this.#end.signal, () => undefined)
+    // With this listener, no call needs to add and remove one of Node.js.
+    onAbort(this.#end.signal, () => this.#hold.abort(this.#end.signal.reason))
   }
 
   get owner(): string {
@@ -103,7 +109,7 @@ export class OwnedFile implements OpenFile {
 
   get signal(): AbortSignal {
     this.#pieces.checkLease()
-    return this.#loss.signal
+    return this.#hold.signal
   }
 
   async lock(options: FileLockOptions): Promise<FileLockGrant> {
@@ -127,6 +133,8 @@ export class OwnedFile implements OpenFile {
     const unlocked = readRange(checkedOptions(isRange, range, '`unlock`'))
     await this.#inTurn(() => {
       this.#assertUsable()
+      const first = this.#pieces.firstIfAllIn(unlocked)
+      if (first) this.#hold.abort(new LockUnlockedError(first.lock))
       return this.#pieces.unlock(unlocked)
     })
   }
@@ -229,6 +237,7 @@ export class OwnedFile implements OpenFile {
   /** Throws when the file has ended during the call. */
   #grantOf(span: Span, token: Token): FileLockGrant {
     this.#assertUsable()
+    if (LockUnlockedError.is(this.#hold.signal.reason)) this.#hold = new ContextAbortController()
     return Object.assign(lockedRangeOf(span.mode, span), { token })
   }
 

@@ -41,9 +41,11 @@ export class Pieces {
   readonly #sorted = new SortedRanges<Piece>()
   readonly #request: Request
   readonly #loss: AbortController
+  readonly #onStop: (reason: Error) => void
 
-  /** `loss` aborts when any piece is lost. */
-  constructor(request: Request, loss: AbortController) {
+  /** `loss` aborts when any piece is lost. `onStop` hears that `close` asks the work to stop. */
+  constructor(request: Request, loss: AbortController, onStop: (reason: Error) => void) {
+    this.#onStop = onStop
     this.#request = request
     this.#loss = loss
   }
@@ -54,6 +56,12 @@ export class Pieces {
 
   touch(range: LockRange): boolean {
     return this.#sorted.around(range).length > 0
+  }
+
+  /** The first piece, if the range covers all that the owner has. */
+  firstIfAllIn({ start, end }: LockRange): Piece | undefined {
+    const { first, last } = this.#sorted
+    return first && last && start <= first.start && last.end <= end ? first : undefined
   }
 
   /** Checks the session lease, so that `loss` has aborted if it has expired. */
@@ -76,7 +84,15 @@ export class Pieces {
   /** Notes a granted lock that touches no piece. */
   insert(granted: Piece): void {
     this.#sorted.add(granted)
-    recordOf(granted.lock).abortAtLoss(this.#loss)
+    this.#watch(recordOf(granted.lock))
+  }
+
+  /** Pieces come and go within one hold, so their own signals say nothing about it. */
+  #watch(record: LockRecord): void {
+    record.onStop(this.#onStop)
+    record.onEnd(() => {
+      if (!this.#loss.signal.aborted && record.lostError()) this.#loss.abort(record.lostError())
+    })
   }
 
   /** Locks the range of a lock that the owner was granted. Unlocks it when that fails. */
@@ -121,7 +137,7 @@ export class Pieces {
       ...covered.map((piece) => ({ piece, kept: piece === reused ? taken[0] : undefined })),
       ...cut,
     ]
-    for (const { lock } of fresh) recordOf(lock).abortAtLoss(this.#loss)
+    for (const { lock } of fresh) this.#watch(recordOf(lock))
     const ends = await Promise.allSettled(steps.map(carryOut))
     const done = steps.filter((_, at) => ends[at]?.status === 'fulfilled')
     for (const { piece } of done) this.#sorted.delete(piece)

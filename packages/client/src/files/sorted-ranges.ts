@@ -12,6 +12,10 @@ export class SortedRanges<Item extends LockRange> {
     return this.#chunks[0]?.[0]
   }
 
+  get last(): Item | undefined {
+    return this.#chunks.at(-1)?.at(-1)
+  }
+
   all(): readonly Item[] {
     return this.#chunks.flat()
   }

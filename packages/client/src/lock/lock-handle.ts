@@ -47,8 +47,8 @@ export interface LockHandle {
   /** True while the lock is granted and the session lease is valid. Each read checks the clock. */
   readonly held: boolean
   /**
-   * Aborts with `LockLostError` when the lock is lost, before the cluster can grant it again. Aborts with
-   * `LockUnlockedError` when the lock was unlocked together with one above it.
+   * Aborts before the lock can pass on: with `LockLostError` when it is lost, and with `LockUnlockedError` when its
+   * unlock begins. `close` may abort it earlier, with `SessionClosedError`. A conversion does not abort it.
    */
   readonly signal: AbortSignal
   /** Changes the mode or the range. */

@@ -11,6 +11,7 @@ import type {
 } from '@holdfast/session/internal'
 import type { LockLostError } from '../base/errors.ts'
 import { rangeOf } from '../base/name.ts'
+import type { Task } from '../session/running-tasks.ts'
 import type { BlockingNotices, Notice } from './blocking-notices.ts'
 import type { ConvertFlags } from './granted-lock-options.ts'
 import type { Completion } from './lock-handle.ts'
@@ -44,6 +45,10 @@ export interface Extras {
   /** Frees a lock that has outlasted its `maxHoldMs`. */
   onUnused?: (() => void) | undefined
   controller?: AbortController | undefined
+  /** Why the work under the lock is asked to stop. */
+  stop?: Error
+  onStop?: (reason: Error) => void
+  caller?: Task
   /** How many unlocks have no answer yet. */
   unlocksPending?: number
 }
@@ -57,8 +62,8 @@ export interface KeptLockLink extends LockListener {
   leave(): void
 }
 
-/** The state of a lock. `freed-above`: the unlock of a lock above freed it. `lostError` turns a `LockEnd` into an error. */
-export type Phase = 'requested' | 'granted' | 'unlocked' | 'freed-above' | LockEnd | LockLostError
+/** The state of a lock. `lostError` turns a `LockEnd` into an error. */
+export type Phase = 'requested' | 'granted' | 'unlocked' | LockEnd | LockLostError
 
 /** The token of a lock after an answer. The node knows only the first token of a kept lock, and a later use has a higher one. */
 export function newerToken(

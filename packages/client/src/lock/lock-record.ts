@@ -22,6 +22,7 @@ import { ContextAbortController, inContext, inSequence } from '../base/callbacks
 import { withCallerStack } from '../base/caller-stack.ts'
 import { shareClass } from '../base/copies.ts'
 import { LockLostError, type LockSubject, LockUnlockedError } from '../base/errors.ts'
+import type { Task } from '../session/running-tasks.ts'
 import type { Session, Settle } from '../session/session.ts'
 import type { Waiter } from '../session/task-reporter.ts'
 import { BlockingNotices, type Notice, runLockCallback } from './blocking-notices.ts'
@@ -37,7 +38,7 @@ import {
   termsOf,
   withOwnValue,
 } from './lock-record-parts.ts'
-import { LockTreeNode, willBeRefused } from './lock-tree-node.ts'
+import { LockTreeNode, willBeRefused, willKeep } from './lock-tree-node.ts'
 import { lockOptions, OF_CANCEL, OF_UNLOCK } from './option-names.ts'
 import { traceEnd } from './traces.ts'
 
@@ -116,6 +117,8 @@ export class LockRecord implements LockHandle, LockListener {
       this.number = this.home.nextNumber()
     }
     this.#phase = 'unlocked'
+    // Only this thread could grant the lock again, so this is early enough.
+    if (this.#extras?.controller !== undefined) this.abortSignal()
     this.#extras?.onEnd?.()
     traceEnd(this, this.lastMode)
     return true
@@ -148,6 +151,15 @@ export class LockRecord implements LockHandle, LockListener {
 
   get owner(): string | undefined {
     return this.#extras?.owner
+  }
+
+  /** The innermost task in whose async context the program has asked for this lock. */
+  get caller(): Task | undefined {
+    return this.#extras?.caller
+  }
+
+  set caller(task: Task) {
+    this.#ensureExtras().caller = task
   }
 
   get isBlocking(): boolean {
@@ -219,8 +231,14 @@ export class LockRecord implements LockHandle, LockListener {
 
   /** Asks the work under a held lock to stop. */
   askToStop(reason: Error): void {
-    void this.signal
-    this.#extras?.controller?.abort(reason)
+    this.#ensureExtras().stop ??= reason
+    this.#extras?.onStop?.(reason)
+    this.abortSignal()
+  }
+
+  /** For locks that share one signal, which is cheaper than a signal for each. */
+  onStop(callback: (reason: Error) => void): void {
+    this.#ensureExtras().onStop = callback
   }
 
   /** True while an unlock of this lock, or of a subtree that has it, waits for its answer. */
@@ -232,27 +250,18 @@ export class LockRecord implements LockHandle, LockListener {
     const extras = this.#ensureExtras()
     extras.controller ??= new ContextAbortController()
     // This may be the program's first access after a stall. `held` checks the lease.
-    if (!this.held) this.abortSignal()
+    if (!this.held || extras.stop) this.abortSignal()
     return extras.controller.signal
   }
 
-  /** Shares the signal of other locks, which is cheaper than an own one. Call this before `signal`. */
-  abortAtLoss(controller: AbortController): void {
-    this.#ensureExtras().controller = controller
-    this.abortSignal()
-  }
-
-  /**
-   * Aborts the signal, if there is one, with the reason for the lock's end. An unlock of this lock does not
-   * abort it.
-   */
+  /** Aborts the signal, if there is one, and if the hold ends or its work is asked to stop. */
   abortSignal(): void {
     const controller = this.#extras?.controller
     if (controller === undefined || controller.signal.aborted) return
-    const isFreedAbove = this.#phase === 'freed-above' || this.#extras?.treeNode?.isUnlockingAbove
-    const lost = this.lostError()
-    if (lost !== undefined) controller.abort(lost)
-    else if (isFreedAbove) controller.abort(new LockUnlockedError(this.subject()))
+    const reason = this.lostError() ?? this.#extras?.stop
+    if (reason !== undefined) controller.abort(reason)
+    else if (this.isUnlocked || this.#isUnlocking)
+      controller.abort(new LockUnlockedError(this.subject()))
   }
 
   /** The error is created only when the program asks for it, because a program may lose a million locks at once. */
@@ -266,7 +275,7 @@ export class LockRecord implements LockHandle, LockListener {
   }
 
   get isUnlocked(): boolean {
-    return this.#phase === 'unlocked' || this.#phase === 'freed-above'
+    return this.#phase === 'unlocked'
   }
 
   /** Throws `LockLostError` or `LockUnlockedError` unless the lock is held at this moment. */
@@ -341,6 +350,9 @@ export class LockRecord implements LockHandle, LockListener {
     const goesDown = call.kind === 'convert' && this.#noteConversion(call)
     // A use in which the program converts, cancels or unlocks a kept lock is its last.
     if (call.kind !== 'request') this.#kept?.leave()
+    // Invariant: the signal has aborted before the unlock is sent. A signal that nobody has read costs nothing.
+    if (givesUp && this.#extras?.controller && !willKeep(call, this.#descendants))
+      this.abortSignal()
     const finish = (event: CompletionEvent): void => {
       if (givesUp) this.#ensureExtras().unlocksPending = this.#unlocksPending() - 1
       if (call.kind === 'convert')
@@ -421,10 +433,10 @@ export class LockRecord implements LockHandle, LockListener {
   }
 
   heardUnlocked(): void {
-    // A program that unlocked this lock itself needs no notification.
-    this.#end(this.#unlocksPending() > 0 ? 'unlocked' : 'freed-above')
+    this.#end('unlocked')
     // No listener can run any more. In a burst this record would keep them until a full collection.
-    if (this.#extras?.controller?.signal.aborted === false) this.#extras.controller = undefined
+    if (this.#extras?.unlocksPending && this.#phase === 'unlocked')
+      this.#extras.controller = undefined
     this.#extras?.notices?.clear()
   }
 

@@ -80,6 +80,15 @@ export function willBeRefused(call: Extract<LockCall, { readonly kind: 'unlock' 
   return call.value !== undefined || call.invalidate === true || callFault(call) !== undefined
 }
 
+/** True for an unlock that is sure to leave its lock held, so that its signal must not abort. */
+export function willKeep(
+  call: Extract<LockCall, { readonly kind: 'unlock' }>,
+  below: readonly { readonly held: boolean }[],
+): boolean {
+  if (call.subtree !== undefined) return willBeRefused(call)
+  return callFault(call) !== undefined || below.some(({ held }) => held)
+}
+
 interface TreeLock {
   readonly number: number
   abortSignal(): void

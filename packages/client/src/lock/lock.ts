@@ -54,8 +54,8 @@ export interface Lock
   /** The low-level handle of this lock, with every call of the protocol, and outcomes as data. */
   readonly handle: LockHandle
   /**
-   * Aborts with `LockLostError` when the lock is lost, before the cluster can grant it again. Aborts with
-   * `LockUnlockedError` when the program begins to unlock a subtree that has this lock below its top.
+   * Aborts before the lock can pass on: with `LockLostError` when it is lost, and with `LockUnlockedError` when its
+   * unlock begins. `close` may abort it earlier, with `SessionClosedError`. A conversion does not abort it.
    */
   readonly signal: AbortSignal
   /** Throws `LockLostError` or `LockUnlockedError` unless the lock is held at this moment. */

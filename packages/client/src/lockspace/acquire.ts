@@ -71,6 +71,13 @@ export function newLock(
   return new LockRecord(session, resource, mode)
 }
 
+/** A drain treats a lock as it treats the task that has asked for it. */
+export function withCaller(lock: LockRecord): LockRecord {
+  const caller = enclosingTask()
+  if (caller) lock.caller = caller
+  return lock
+}
+
 /** Options that the call does not have, or has in another form. */
 const NOT_SENT: ReadonlySet<string> = new Set<keyof AcquireOptions | keyof EnqueueOptions>([
   'name',
@@ -213,6 +220,7 @@ class Acquisition extends WaitingCall<Lock> {
   }
 
   onLongDrain(): void {
+    if (this.manager.drain.mayWaitLong(this.#caller)) return
     this.failAtCaller(() => new SessionClosedError({ reason: 'asked' }))
   }
 
@@ -286,6 +294,7 @@ class Acquisition extends WaitingCall<Lock> {
       this.manager.machine.scheduler.onAdmitted(call.call)
       const kept = options.keep === true ? new KeptLock(context.manager.kept, lock) : undefined
       this.#lock = lock
+      if (this.#caller) lock.caller = this.#caller
       lock.begin(call, (completion) => this.#settle(lock, completion, kept), kept, this.resolve)
     } catch (error) {
       this.fail(error)
@@ -473,7 +482,8 @@ function begin(
       return new Acquisition(context, 'adopt', name, terms).start(redemption)
     }
     const lock = (options.keep === true ? useKept : grantByShortcut)(context, name, options)
-    if (lock !== undefined) return Promise.resolve(new GrantedLock(lock, context.defaults))
+    if (lock !== undefined)
+      return Promise.resolve(new GrantedLock(withCaller(lock), context.defaults))
     assertKnown(context, name, options, false)
     return new Acquisition(context, 'request', name, options).start()
   } catch (error) {

@@ -23,7 +23,7 @@ import { repeatInAnySession } from '../session/queries.ts'
 import { beginTask, callIn, endTask, type Task, watchCall } from '../session/running-tasks.ts'
 import { WITHOUT_HOLDER } from '../session/verdict.ts'
 import { whoHas } from '../session/who-has.ts'
-import { acquire, firstCall, newLock } from './acquire.ts'
+import { acquire, firstCall, newLock, withCaller } from './acquire.ts'
 import type { LockspaceContext } from './lockspace-context.ts'
 
 /** A set of names. The same name in another lockspace is another resource. */
@@ -239,7 +239,7 @@ export class NamedLockspace implements Lockspace {
     assertCallback('onCompletion', options.onCompletion)
     const notify = options.onBlocking !== undefined
     const resource = { space: context.space, name: nameOf(options.name) }
-    const lock = newLock(context, context.manager.last(), resource, options)
+    const lock = withCaller(newLock(context, context.manager.last(), resource, options))
     const call = firstCall(context, lock, options, { kind, notify, alone: false })
     if (context.manager.takeTurn('bound')) context.manager.machine.scheduler.onAdmitted(call.call)
     lock.enqueue(call, options)

@@ -146,6 +146,16 @@ export class SessionManager implements SessionHost {
     return session && this.#drivers.get(session)
   }
 
+  /** True while a node keeps lost locks, because work may still run under them. */
+  get awaitsWork(): boolean {
+    return [...this.sessions, ...this.#ending].some(({ machine }) => machine.awaitsWork)
+  }
+
+  /** The open connections no longer keep the process alive. */
+  unref(): void {
+    for (const session of [...this.sessions, ...this.#ending]) session.unref()
+  }
+
   /** The session for a request that may use a branch. */
   route(resource: ResourceName): Session | undefined {
     const member = this.machine.branches?.sessionFor(resource, this.#clock.now())

@@ -47,7 +47,7 @@ const GRACE_MS = 250
 export interface LockSet extends AsyncDisposable {
   /** A lock for each name, in the order of the given names. */
   readonly locks: readonly Lock[]
-  /** Aborts as soon as one of the locks is lost. */
+  /** Aborts with the signal of any of the locks, so before one of them can pass on. */
   readonly signal: AbortSignal
   /** Throws `LockLostError` or `LockUnlockedError` unless all locks are held at this moment. */
   assertHeld(): void

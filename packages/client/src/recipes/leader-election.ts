@@ -43,7 +43,10 @@ export interface Leader {
 
 /** The time during which this program leads. */
 export interface Term extends Leader {
-  /** Aborts when the term has ended, before another program can lead. Also at `close({ drainMs })`, and with `stopOnAbort` with the caller's signal. */
+  /**
+   * Aborts before another program can lead, also when `body` has returned or thrown. It also aborts at any `close`, and
+   * with `stopOnAbort` with the caller's signal.
+   */
   readonly signal: AbortSignal
   /** Throws `LockLostError` unless this program leads at this moment. */
   assertLeading(): void
@@ -281,10 +284,9 @@ class LockElection implements Election {
   async #lockAsFollower(given: FollowOptions): Promise<Lock> {
     const options = checkedOptions(isWaitOptions, given, 'an election')
     const asked = { ...options, mode: 'CR', anyOrder: true, useValue: true, label } as const
-    const lock = await this.#lockspace.acquire(this.#name, {
-      ...asked,
-      ...{ [DESPITE_DRAIN]: true },
-    })
+    // The polls of `watch` must not keep the process alive after `close`.
+    const goesOn = !this.#manager?.drain.isUnrefed && { [DESPITE_DRAIN]: true }
+    const lock = await this.#lockspace.acquire(this.#name, { ...asked, ...goesOn })
     this.#manager?.drain.ignored.add(lock.handle)
     return lock
   }

@@ -52,10 +52,7 @@ export interface ClusterOptions {
    * is used counts after 30 s. Give `noDeadlockWait` to background work that may wait so long for that callback.
    */
   readonly detectDeadlocks?: boolean
-  /**
-   * Gives each callback an async context, so that `close` refuses none of its calls behind a timer or a job
-   * queue. Default false; true in `embed` with `closeOn` or `drainMs`.
-   */
+  /** @deprecated It has no effect: each callback has an async context. */
   readonly trackWork?: boolean
   /** Lets a thread renew the leases while the program blocks. `connect` sets it. */
   readonly keepalive?: Keepalive

@@ -4,9 +4,9 @@
  * V8's async stack trace proves a wait, because it follows the promises that depend on a call. It also costs nothing
  * until a call has waited. But it ends at a callback, and at a promise with several consumers, so it may miss a task.
  *
- * With `detectDeadlocks` a miss would be a hang, so the async context takes over where the trace ends. Background work
- * inherits that context, too. So such an *inferred* wait counts only after `INFER_AFTER_MS`, and only up to a task
- * that has ended, or a call whose promise nobody uses.
+ * Each task has an async context. With `detectDeadlocks` a miss would be a hang, so that context takes over where the
+ * trace ends. Background work inherits it, too. So such an *inferred* wait counts only after `INFER_AFTER_MS`, and only
+ * up to a task that has ended, or a call whose promise nobody uses.
  *
  * A trace exposes no objects, but it has the type name of each frame's `this`. So a task is the `this` of the async
  * function that awaits its callback, and gets a unique `Symbol.toStringTag` when needed.
@@ -37,11 +37,11 @@ export interface Task extends Queued<Task> {
   list: RunningTasks | undefined
   /** The async context in which the task began. Once it has ended, the next task around it that still ran. */
   outer: Scope | undefined
-  /** True while the task runs, if it has an async context. */
+  /** True while the task's callback runs. */
   hasContext: boolean
-  /** Only the task of a recipe has this, and so always an async context. */
+  /** Only the task of a recipe has this. */
   readonly lockspace: object | undefined
-  /** Only the task of `asRunningWork` has this, and so always an async context. */
+  /** Only the task of `asRunningWork` has this. */
   readonly isDeclared?: true
   /** Only an agent's task has this, if its program merely infers that the holder of the locks waits. */
   readonly inferredSince: Instant | undefined
@@ -82,8 +82,6 @@ const { current } = context
 export class RunningTasks {
   /** True if the async context counts where a trace ends. */
   usesContext = false
-  /** True if each task has an async context, for a drain. */
-  tracksWork = false
   readonly #callers = new WeakMap<Resolve, { readonly scope?: Scope; readonly since: number }>()
   readonly #untagged = new Queue<Task>()
   readonly #tagged = new Map<string, Task>()
@@ -114,9 +112,7 @@ export class RunningTasks {
 
   /** True while that task, or one around it, is running work of this connection. */
   isAtWork(innermost: Task | undefined): boolean {
-    for (let task = runningFrom(innermost); task; task = runningFrom(task.outer))
-      if (task.list === this || task.isDeclared) return true
-    return false
+    return tasksAround(innermost).some(({ list, isDeclared }) => list === this || isDeclared)
   }
 
   /** Call this in the async context of the program's call. */
@@ -175,8 +171,13 @@ export function enclosingTask(): Task | undefined {
 
 /** The running tasks in whose async context the caller is, innermost first. They need not await it. */
 export function enclosingTasks(): readonly Task[] {
+  return tasksAround(enclosingTask())
+}
+
+/** That task and those around it, as far as they still run. */
+export function tasksAround(innermost: Task | undefined): readonly Task[] {
   const tasks: Task[] = []
-  for (let task = enclosingTask(); task; task = runningFrom(task.outer)) tasks.push(task)
+  for (let task = runningFrom(innermost); task; task = runningFrom(task.outer)) tasks.push(task)
   return tasks
 }
 
@@ -225,20 +226,18 @@ export function endTask(task: Task): void {
   task.locks = NO_LOCKS
   if (!task.hasContext) return
   task.hasContext = false
-  task.outer = runningFrom(task.outer)
+  task.outer &&= runningFrom(task.outer)
   context.tasks -= 1
   // Under `--no-async-context-frame`, an enabled storage slows each `await` of the process.
   if (context.tasks === 0) current.disable()
 }
 
-/** Calls the callback of a task. An async context has a cost, so there is one only on demand. */
+/** Calls the callback of a task, in an async context by which `close` knows its callers. */
 export function callIn<Given, Result>(
   task: Task,
   body: (given: Given) => Result,
   given: Given,
 ): Result {
-  const { list, lockspace, isDeclared } = task
-  if (!(list?.usesContext || list?.tracksWork || lockspace || isDeclared)) return body(given)
   task.hasContext = true
   context.tasks += 1
   task.outer = current.getStore()

@@ -71,10 +71,9 @@ export class TaskReporter {
   #timer: NodeJS.Timeout | undefined
   #polls = 0
 
-  constructor(host: Host, { detectDeadlocks = false, trackWork = false }: ClusterOptions) {
+  constructor(host: Host, { detectDeadlocks = false }: ClusterOptions) {
     this.#host = host
     host.tasks.usesContext = detectDeadlocks
-    host.tasks.tracksWork = trackWork
     this.#mayFail = detectDeadlocks
   }
 

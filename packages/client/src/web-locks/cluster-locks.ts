@@ -2,6 +2,7 @@ import type { Name } from '../base/name.ts'
 import { offAbort, onAbort } from '../base/waiting.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Lock } from '../lock/lock.ts'
+import { NamedLockspace } from '../lockspace/lockspace.ts'
 import { runThrottled } from '../lockspace/throttled-call.ts'
 import { watchCall } from '../session/running-tasks.ts'
 import { type LockRequest, readRequest } from './arguments.ts'
@@ -42,10 +43,12 @@ export class ClusterLocks {
     try {
       const lock = await this.#take(request)
       if (lock === undefined) return await runCallback(request, null)
-      return await runUnderLock(lock, request, {
+      const earlier = {
         thief: () => (this.#namesBeingStolen.includes(request.name) ? this.#tree.turn : undefined),
         query: () => this.#tree.lastQuery,
-      })
+      }
+      const drain = NamedLockspace.contextOf(this.#tree.lockspace)?.manager.drain
+      return await runUnderLock(lock, request, earlier, drain)
     } finally {
       this.#open.delete(request)
       this.#tree.end(request)

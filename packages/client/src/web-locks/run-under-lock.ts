@@ -1,7 +1,8 @@
-import { ContextAbortController, unlessGenerator } from '../base/callbacks.ts'
+import { unlessGenerator } from '../base/callbacks.ts'
 import { errorOfBody, resultUnlessLost } from '../lock/body.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { LockRecord } from '../lock/lock-record.ts'
+import type { Drain } from '../manager/drain.ts'
 import { beginTask, callIn, endTask, type Task } from '../session/running-tasks.ts'
 import type { LockMode, LockRequest } from './arguments.ts'
 import { asInterface } from './web-idl.ts'
@@ -9,13 +10,11 @@ import { asInterface } from './web-idl.ts'
 /** The `Lock` that the callback gets. */
 class WebLock {
   readonly #request: LockRequest
-  readonly #signal: AbortSignal
   readonly #token: bigint | undefined
   readonly #lock: Lock
 
-  constructor(request: LockRequest, signal: AbortSignal, lock: Lock) {
+  constructor(request: LockRequest, lock: Lock) {
     this.#request = request
-    this.#signal = signal
     this.#token = lock.token
     this.#lock = lock
   }
@@ -29,9 +28,7 @@ class WebLock {
   }
 
   get signal(): AbortSignal {
-    // This may be the program's first access after a stall. `held` checks the lease.
-    void this.#lock.held
-    return this.#signal
+    return this.#lock.signal
   }
 
   get token(): bigint | undefined {
@@ -55,6 +52,7 @@ export async function runUnderLock(
   lock: Lock,
   request: LockRequest,
   earlier: EarlierCalls,
+  drain: Drain | undefined,
 ): Promise<unknown> {
   let running: Promise<unknown> | undefined
   // A lost lock stays at its node until the callback has ended. Only a thief does not wait for that.
@@ -65,23 +63,23 @@ export async function runUnderLock(
       else await lock[Symbol.asyncDispose]()
     },
   }
-  const [theft, record] = [new ContextAbortController(), lock.handle as LockRecord]
+  const record = lock.handle as LockRecord
   // The lock may have been lost since its grant. In that case the callback does not run.
   lock.assertHeld()
   request.signal?.throwIfAborted()
-  record.abortAtLoss(theft)
   // `close` aborts the signal, too, but leaves the lock to the callback.
   const { promise: breaking, reject } = Promise.withResolvers<never>()
   const steal = (): void => {
-    theft.abort(stolen(request.name))
-    reject(theft.signal.reason)
+    record.askToStop(stolen(request.name))
+    reject(lock.signal.reason)
   }
-  record.onEnd(() => record.lostError() && reject(record.lostError()))
+  drain?.webLocks.add(record)
+  // Once `close` has left the lock to the end of the process, an unhandled rejection would fail that exit.
+  record.onEnd(() => record.lostError() && !drain?.isUnrefed && reject(record.lostError()))
   lock.onBlocking((wanted) => wanted === 'EX' && steal())
-  const { signal } = theft
   async function run(this: Task): Promise<unknown> {
     try {
-      const web = new WebLock(request, signal, lock)
+      const web = new WebLock(request, lock)
       return unlessGenerator(await callIn(this, () => runCallback(request, web), undefined))
     } catch (error) {
       throw errorOfBody(error, [])

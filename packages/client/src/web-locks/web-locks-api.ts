@@ -33,8 +33,8 @@ export interface Lock {
   readonly name: string
   readonly mode: LockMode
   /**
-   * Aborts when the lock is lost or stolen, before the cluster can grant it again. Each read checks the
-   * session lease.
+   * Aborts before the lock can pass on: when it is lost or stolen, and when the callback has ended. Each read
+   * checks the session lease.
    */
   readonly signal: AbortSignal
   /** The fencing token, which rises from grant to grant. `undefined` for a shared lock. */

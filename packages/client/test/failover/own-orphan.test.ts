@@ -59,5 +59,5 @@ test('an unlock with `orphan` is in doubt when its session moves, and the lock i
   const message = expect.stringContaining('may be an orphan or free')
   await expect(unlocking).rejects.toMatchObject({ ...inDoubt, message })
   await lock.unlock()
-  expect([lock.held, lock.signal.aborted, other.held]).toEqual([false, false, true])
+  expect([lock.held, lock.signal.aborted, other.held]).toEqual([false, true, true])
 })

@@ -149,7 +149,7 @@ describe('a kept lock', () => {
     const { signal } = earlier
     const lock = await acquire(given)
     given.node.emit({ kind: 'lost', lock: number })
-    expect([signal.aborted, lock.signal.aborted]).toEqual([false, true])
+    expect([signal.reason.code, lock.signal.reason.code]).toEqual(['lock-unlocked', 'lock-lost'])
   })
 
   test('that was lost during its use is not said to be unlocked', async () => {

@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { EventEmitter } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
@@ -36,10 +37,10 @@ const kinds = {
   },
 } satisfies Record<string, Run>
 
-async function setUp(trackWork = false) {
+async function setUp() {
   const other = await testCluster()
   onTestFinished(() => other.close())
-  return { other, cluster: await other.connect({ trackWork }) }
+  return { other, cluster: await other.connect() }
 }
 
 /** Starts work on the name `a`. It goes on with `rest` at `finish`. */
@@ -82,6 +83,8 @@ describe.each(Object.entries<Run>(kinds))('%s', (_, run) => {
   })
 })
 
+const outside = AsyncLocalStorage.snapshot()
+
 type Call = () => Promise<unknown>
 /** Each hides from an async stack trace who awaits the call. */
 const detours: Record<string, (call: Call) => Promise<unknown>> = {
@@ -117,43 +120,46 @@ describe.each(Object.entries(detours))('a nested call behind a %s', (_, detour) 
     await Promise.all([work.done, closing])
   }
 
-  test('is refused with the remedy', async () => {
+  test('is refused with the remedy in another async context', async () => {
     const { cluster } = await setUp()
-    const call = () => kinds.request(cluster, 'b', vi.fn())
+    const call = () => outside(() => kinds.request(cluster, 'b', vi.fn()))
     await expect(drain(cluster, call)).rejects.toThrow('asRunningWork')
   })
 
-  test.for(Object.entries<Run>(kinds))('goes on with trackWork: %s', async ([, run]) => {
-    const [{ cluster }, inner] = [await setUp(true), vi.fn()]
+  test.for(Object.entries<Run>(kinds))('goes on: %s', async ([, run]) => {
+    const [{ cluster }, inner] = [await setUp(), vi.fn()]
     await drain(cluster, () => run(cluster, 'b', inner))
     expect(inner).toHaveBeenCalledOnce()
   })
 
   test.for(Object.entries<Run>(kinds))('goes on in asRunningWork: %s', async ([, run]) => {
     const [{ cluster }, inner] = [await setUp(), vi.fn()]
-    await drain(cluster, () => asRunningWork(() => run(cluster, 'b', inner)))
+    await drain(cluster, () => outside(() => asRunningWork(() => run(cluster, 'b', inner))))
     expect(inner).toHaveBeenCalledOnce()
   })
 })
 
-describe.each([true, false])('a hidden call that already waits (trackWork: %s)', (tracks) => {
-  test.for(Object.entries<Run>(kinds))('goes on: %s', async ([, run]) => {
-    const { cluster, other } = await setUp(tracks)
-    const rival = await begin(run, other)
-    const call = () => run(cluster, 'a', vi.fn())
-    const work = kinds.request(cluster, 'b', () =>
-      detours.timer(tracks ? call : () => asRunningWork(call)),
-    )
-    await delay(20)
-    const closing = cluster.close(LONG)
-    expect(await stateOf(closing)).toBe('open')
-    rival.finish()
-    await Promise.all([work, rival.done, closing])
-  })
-})
+describe.each([true, false])(
+  'a hidden call that already waits (in its context: %s)',
+  (isInside) => {
+    test.for(Object.entries<Run>(kinds))('goes on: %s', async ([, run]) => {
+      const { cluster, other } = await setUp()
+      const rival = await begin(run, other)
+      const call = () => run(cluster, 'a', vi.fn())
+      const work = kinds.request(cluster, 'b', () =>
+        detours.timer(isInside ? call : () => outside(() => asRunningWork(call))),
+      )
+      await delay(20)
+      const closing = cluster.close(LONG)
+      expect(await stateOf(closing)).toBe('open')
+      rival.finish()
+      await Promise.all([work, rival.done, closing])
+    })
+  },
+)
 
 test('what an ended callback has left behind is new work', async () => {
-  const { cluster } = await setUp(true)
+  const { cluster } = await setUp()
   const [work, gate] = [await begin(kinds.request, cluster), Promise.withResolvers<void>()]
   const leave = () => ({ late: gate.promise.then(() => kinds.request(cluster, 'c', vi.fn())) })
   const { late } = await of(cluster).request('b', () => asRunningWork(leave))

@@ -76,9 +76,10 @@ test('work that ignores its signal finishes under its lock, and close frees acqu
   await using cluster = await testCluster()
   const holder = await cluster.connect()
   const acquired = await of(holder).acquire('b')
-  let closing: unknown
+  const began = Promise.withResolvers()
+  const closing = began.promise.then(() => holder.close())
   const result = of(holder).request('a', async (lock) => {
-    closing = holder.close()
+    began.resolve()
     await delay(100)
     return [lock.signal.aborted, lock.held, acquired.held]
   })

@@ -62,6 +62,8 @@ export interface SessionPort {
    * Sets the receiver of the node's events. Earlier events wait for it. Called once. No event comes during `send`.
    */
   receive(events: SessionPortEvents): void
+  /** The connection no longer keeps the process alive. */
+  unref?(): void
   /** Ends the session from this side, after the calls that were sent. Idempotent. */
   close(reason: string): void
 }

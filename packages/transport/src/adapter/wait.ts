@@ -8,7 +8,7 @@ export type Wait = (ms: Millis, task: () => void) => () => void
 const TIMER_MS_MAX = 2 ** 31 - 1
 
 /** Waits with this process's timers. Chains several for a delay beyond their maximum. */
-export const waitByTimer: Wait = (ms, task) => {
+export function waitByTimer(ms: Millis, task: () => void, keepsAlive = true): () => void {
   // The time is rounded up, because a timer that fires early would find nothing due.
   let leftMs = Math.ceil(Math.max(0, ms))
   let timer: NodeJS.Timeout | undefined
@@ -16,6 +16,7 @@ export const waitByTimer: Wait = (ms, task) => {
     const partMs = Math.min(leftMs, TIMER_MS_MAX)
     leftMs -= partMs
     timer = setTimeout(leftMs > 0 ? waitOn : task, partMs)
+    if (!keepsAlive) timer.unref()
   }
   waitOn()
   return () => clearTimeout(timer)

@@ -67,6 +67,10 @@ class CustomTransport implements Transport {
     return this.#inner.listen(options)
   }
 
+  unref(): void {
+    this.#inner.unref?.()
+  }
+
   close(): Promise<void> {
     return this.#inner.close()
   }

@@ -83,6 +83,11 @@ export class Listener {
     this.#port.setSecureContext({ ...pemOf(tls), minVersion: 'TLSv1.3' })
   }
 
+  unref(): void {
+    this.#port.unref()
+    this.#local.unref()
+  }
+
   /** Rejects unless each server accepts a connection. */
   async check(): Promise<void> {
     const { listen, socketPath } = this.#side.options

@@ -32,7 +32,7 @@ export interface Side {
   /** Lets the transport end a connection, and wait for its event `close`. */
   track(connection: EventEmitter, end: () => void): void
   /** Hands over the channel of a tracked connection. */
-  open(connection: EventEmitter, channel: Channel): void
+  open(connection: EventEmitter, channel: Channel, socket: Socket): void
 }
 
 /** One attempt to open a channel. */

@@ -1,4 +1,5 @@
 import type { EventEmitter } from 'node:events'
+import type { Socket } from 'node:net'
 import { createSecureContext } from 'node:tls'
 import { messageOf } from '@holdfast/primitives/internal'
 import { createOpening, type Opening } from '../adapter/opening.ts'
@@ -42,6 +43,7 @@ class SocketTransport implements RenewableTransport {
   #options: SocketTransportOptions
   /** The open connections, each with the function that closes it. */
   readonly #connections = new Map<EventEmitter, () => void>()
+  readonly #sockets = new WeakMap<EventEmitter, Socket>()
   readonly #openings = new Set<Opening<Channel>>()
   #listener: Listener | undefined
   #started: Promise<unknown> | undefined
@@ -69,6 +71,11 @@ class SocketTransport implements RenewableTransport {
 
   async checkListener(): Promise<void> {
     await this.#listener?.check()
+  }
+
+  unref(): void {
+    this.#listener?.unref()
+    for (const connection of this.#connections.keys()) this.#sockets.get(connection)?.unref()
   }
 
   onChannel(accept: (channel: Channel) => void): void {
@@ -200,7 +207,8 @@ class SocketTransport implements RenewableTransport {
         connection.on('error', () => undefined)
         connection.once('close', () => this.#connections.delete(connection))
       },
-      open: (connection, channel) => {
+      open: (connection, channel, socket) => {
+        this.#sockets.set(connection, socket)
         this.#connections.set(connection, () => channel.close('the transport is closed'))
         onChannel(channel)
       },

@@ -348,8 +348,8 @@ const bugs: readonly Bug[] = [
   {
     name: 'drain-overlooks-locks',
     file: 'packages/client/src/manager/drain.ts',
-    find: 'if (awaitsAcquired) return this.#locks()',
-    replace: '',
+    find: 'if (!this.awaitsAcquired(rules)) return',
+    replace: 'return',
     note: 'a drain waits for callbacks only, and not for a lock from `acquire`',
   },
   {

@@ -11,6 +11,16 @@ export function withCallerStack<Thrown>(error: Thrown, signal?: AbortSignal): Th
   return error
 }
 
+/** For an error that is routine. Its stack would cost more than a lock does. */
+export function withoutStack(create: () => Error): Error {
+  const { stackTraceLimit } = Error
+  // `Reflect.set` does not throw where `Error` is frozen.
+  Reflect.set(Error, 'stackTraceLimit', 0)
+  const error = create()
+  Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)
+  return error
+}
+
 /** Resolve the call's promise with the result. That links the two promises only after a microtask. */
 export async function rejectAtCaller(createError: () => unknown): Promise<never> {
   await Promise.resolve()

@@ -19,7 +19,7 @@ import type {
   ValueBlock,
 } from '@holdfast/session/internal'
 import { ContextAbortController, inContext, inSequence } from '../base/callbacks.ts'
-import { withCallerStack } from '../base/caller-stack.ts'
+import { withCallerStack, withoutStack } from '../base/caller-stack.ts'
 import { shareClass } from '../base/copies.ts'
 import { LockLostError, type LockSubject, LockUnlockedError } from '../base/errors.ts'
 import type { Task } from '../session/running-tasks.ts'
@@ -261,7 +261,7 @@ export class LockRecord implements LockHandle, LockListener {
     const reason = this.lostError() ?? this.#extras?.stop
     if (reason !== undefined) controller.abort(reason)
     else if (this.isUnlocked || this.#isUnlocking)
-      controller.abort(new LockUnlockedError(this.subject()))
+      controller.abort(withoutStack(() => new LockUnlockedError(this.subject())))
   }
 
   /** The error is created only when the program asks for it, because a program may lose a million locks at once. */

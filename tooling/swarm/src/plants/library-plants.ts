@@ -89,6 +89,13 @@ const bugs: readonly Bug[] = [
     note: 'the signal of a lost lock aborts only when the program reads it',
   },
   {
+    name: 'signal-after-unlock',
+    file: 'packages/client/src/lock/lock-record.ts',
+    find: '!willKeep(call, this.#descendants)',
+    replace: 'false',
+    note: 'a signal aborts only at the answer to its unlock, when the lock has passed on',
+  },
+  {
     name: 'revoked-request-waits-on',
     seed: 4,
     file: 'packages/session/src/machine/session-machine.ts',

@@ -113,12 +113,19 @@ export async function holding(
     await work()
   } finally {
     checker.leave(entry)
-    const { totalStalledMs } = process
+    const [{ totalStalledMs }, { signal }] = [process, entry.lock]
     await unlock(context, entry).catch((error: unknown) => {
       checker.noteFailedUnlock(process, error, process.totalStalledMs - totalStalledMs)
       throw error
     })
+    assertAborted(signal, entry)
   }
+}
+
+/** `release` returns before its node has the unlock, so this also finds a signal that waits for the answer. */
+function assertAborted({ aborted }: AbortSignal, { process, key }: Entry): void {
+  if (aborted) return
+  throw new Violation('programs', `${process.program} unlocked ${key}, and its signal was silent`)
 }
 
 async function unlock({ checker, random }: JobContext, { key, lock }: Entry<Lock>): Promise<void> {

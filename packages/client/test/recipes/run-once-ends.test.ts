@@ -21,11 +21,11 @@ const run = (program, job, more = {}) =>
 const untilSignal = ({ signal }) => new Promise((end) => signal.addEventListener('abort', end))
 
 test.each([
-  ['close', () => one.close()],
+  ['close', (_, finish) => Promise.all([one.close(), finish()])],
   ['its signal', (stop, finish) => [stop.abort(), finish()]],
   ['maxHoldMs', () => pass(1_000)],
   ['the loss of its lock', () => cluster.makeLost('s', 'job')],
-  ['a purge', () => one.close().then(() => other.purge())],
+  ['a purge', (_, finish) => Promise.all([one.close(), finish()]).then(() => other.purge())],
 ])('a job that %s has ended is not repeated', async (_, end) => {
   const [stop, finished] = [new AbortController(), Promise.withResolvers()]
   const job = vi.fn((lock) => Promise.race([untilSignal(lock), finished.promise]))
@@ -66,11 +66,12 @@ test('a timer that fires before `dueAt` leaves a marker that lasts beyond it', a
 })
 
 test('a job that outlasts its marker is not repeated after its end', async () => {
-  const [job, dueAt] = [vi.fn(untilSignal), Date.now()]
+  const finished = Promise.withResolvers()
+  const [job, dueAt] = [vi.fn(() => finished.promise), Date.now()]
   const running = run(one, job, { dueAt }).catch(String)
   await pass(2 * atLeastMs)
   expect(await run(other, job)).toBe(false)
-  await one.close()
+  await Promise.all([one.close(), finished.resolve()])
   await running
   await expect(run(other, job, { dueAt })).rejects.toThrow('too late')
   expect(job).toHaveBeenCalledOnce()

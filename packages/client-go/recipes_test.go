@@ -5,7 +5,9 @@ package holdfast
 import (
 	"context"
 	"errors"
+	"log"
 	"os"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -128,6 +130,21 @@ func TestAJobRunsOnceForItsPeriodOrTick(t *testing.T) {
 	}
 	_, err := a.RunOnce(background, t.Name(), RunOnceOptions{Every: time.Hour, Tick: "a"}, nothing)
 	is(t, err, ErrRefused)
+}
+
+func TestATimeIsSkippedAndLoggedWhileAnEarlierOneIsAtWork(t *testing.T) {
+	a, b := twoClients(t)
+	var logged strings.Builder
+	log.SetOutput(&logged)
+	defer log.SetOutput(os.Stderr)
+	_, err := a.RunOnce(background, t.Name(), RunOnceOptions{Tick: "2031-01-01T12:00:00Z"}, func(context.Context, *Lock) error {
+		ran, err := b.RunOnce(background, t.Name(), RunOnceOptions{Tick: "2031-01-01 13:00:01 +0100 CET"}, nothing)
+		equal(t, ran, false)
+		return err
+	})
+	must(t, err)
+	log.SetOutput(os.Stderr)
+	equal(t, strings.Contains(logged.String(), "the run of 2031-01-01T12:00:01.000Z is skipped"), true)
 }
 
 func TestOnlyAFailedJobIsTakenOver(t *testing.T) {

@@ -53,6 +53,6 @@ export class Rival {
   /** Frees its lock. */
   dispose(): void {
     this.#ending.abort()
-    void this.#cluster?.close()
+    void this.#cluster?.close({ drainMs: 0 })
   }
 }

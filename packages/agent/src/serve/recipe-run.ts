@@ -4,7 +4,7 @@
  * Invariant: a recipe frees its locks only when `lend` has resolved. After a grant that takes the program's unlock,
  * the gate's `release`, or the end of the session, whose `close` passes the gate, too. So A3 covers recipes.
  */
-import type { Lock, LockLostError } from '@holdfast/client'
+import { type Lock, LockLostError } from '@holdfast/client'
 import type { Session, TaskLock } from '@holdfast/client/internal'
 import { failureOf } from '../lines/call-result.ts'
 import type { CallResult } from '../lines/types.ts'
@@ -61,8 +61,10 @@ export class RecipeRun {
       : LEAVING
   }
 
-  #onLost({ reason, message }: LockLostError): void {
-    if (this.#lock === undefined || this.locks.length === 0) return
+  #onLost(error: unknown): void {
+    // A signal also aborts at the recipe's own unlock.
+    if (!LockLostError.is(error) || this.#lock === undefined || this.locks.length === 0) return
+    const { reason, message } = error
     const numbers = this.locks.flatMap(({ handle }: TaskLock) => handle?.number ?? [])
     this.locks = []
     this.#emit({ kind: 'lost', lock: this.#lock, why: { reason, detail: message }, numbers })

@@ -215,6 +215,8 @@ async function work(
   // Nobody repeats this job, so a graceful stop lets it finish.
   if (!takeOver) drainOf(claim)?.finishing.add(lock.handle)
   const turn = await claim.announce()
+  // It ends with the job, which may await `close`.
+  if (turn) drainOf(claim)?.ignored.add(turn.handle)
   const endLimit = startHoldLimit(lock, maxHoldMs)
   const begin = async (): Promise<unknown> => {
     claim.begin()

@@ -78,7 +78,7 @@ export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
       request.signal.throwIfAborted()
       return { cluster, lock, hasBackup }
     } catch (error) {
-      await cluster.close()
+      await cluster.close({ drainMs: 0 })
       if (!isOutage(error) || performance.now() >= endsAt) throw error
     }
   }

@@ -225,17 +225,24 @@ describe.skipIf(!hasPostgres)('fencedRow (skipped where PostgreSQL is not instal
 
   test.each([1, 2, 3])('random calls do what they do to a map: seed %i', async (seed) => {
     const random = createRandom(seed)
-    const { row } = await tableWith('doc jsonb, tags text[], cost numeric(4, 1), at timestamptz')
+    const { row } = await tableWith('doc jsonb, labels text[], cost numeric(4, 1), at timestamptz')
     const VALUES = {
       doc: [undefined, null, [], {}, 'null', [{ a: [] }], 7],
-      tags: [undefined, null, [], ['{}', null]],
+      labels: [undefined, null, [], ['{}', null]],
       cost: [undefined, null, '1.5', '0.0', '1.25'],
       at: [undefined, null, time, new Date(0)],
     }
     const model = new Map()
     for (let step = 0; step < 80; step += 1) {
       const [id, token] = [1 + random.below(4), (step >> 2) + random.below(4)]
-      const old = model.get(id) ?? { id, fence: null, doc: null, tags: null, cost: null, at: null }
+      const old = model.get(id) ?? {
+        id,
+        fence: null,
+        doc: null,
+        labels: null,
+        cost: null,
+        at: null,
+      }
       const drawn = Object.entries(VALUES).map(([name, all]) => [
         name,
         all[random.below(all.length)],

@@ -13,7 +13,9 @@ function misuseOf({ recipe }: ProgramLock, { kind, params }: CallLine): CallResu
   if ((params['done'] ?? params['unused']) !== undefined && recipe !== 'run-once')
     return refused('only the unlock of a run-once has the field done or unused')
   if (recipe === undefined) return undefined
-  const isPlain = Object.entries(params).every(([key, value]) => ['done', 'unused'].includes(key) || value === false)
+  const isPlain = Object.entries(params).every(
+    ([key, value]) => ['done', 'unused'].includes(key) || value === false,
+  )
   if (kind !== 'convert' && isPlain) return undefined
   return refused(`the lock of a ${recipe} call takes only a plain unlock or cancel`)
 }

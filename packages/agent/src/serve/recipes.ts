@@ -1,12 +1,7 @@
 /** Maps the calls of the protocol to the recipes and queries of the Node.js client. */
 import type { Cluster, Lock, LockReport, Lockspace } from '@holdfast/client'
 import { enclosingLocks, leadOneTerm, NOT_BEGUN, partsOf, runJob } from '@holdfast/client/internal'
-import {
-  leaderElection,
-  type RunOnceOptions,
-  semaphore,
-  type Term,
-} from '@holdfast/client/recipes'
+import { leaderElection, type RunOnceOptions, semaphore, type Term } from '@holdfast/client/recipes'
 import type { CallResult, Holder, RecipeKind } from '../lines/types.ts'
 
 export interface RecipeContext {

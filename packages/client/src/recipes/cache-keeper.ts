@@ -14,9 +14,12 @@
 import { isCompatible } from '@holdfast/lock-engine/internal'
 import type { LockMode } from '@holdfast/session/internal'
 import { delay } from '@holdfast/transport/timers'
-import { copyOfLoss, LockLostError, LockTimeoutError } from '../base/errors.ts'
+import { ContextAbortController } from '../base/callbacks.ts'
+import { withoutStack } from '../base/caller-stack.ts'
+import { copyOfLoss, LockLostError, LockTimeoutError, LockUnlockedError } from '../base/errors.ts'
 import { type Name, resourceOf } from '../base/name.ts'
 import {
+  abortWith,
   deadline,
   eitherSignal,
   offAbort,
@@ -44,7 +47,7 @@ export interface CacheGrant<Token = bigint> {
    * same. A load for a read has one only if an earlier flush may still be under way.
    */
   readonly token: Token
-  /** Aborts when the lock is lost. A `close` does not abort it. */
+  /** Aborts when the lock is lost, and before its unlock. A `close` does not abort it. */
   readonly signal: AbortSignal
 }
 
@@ -67,7 +70,10 @@ export interface CacheStore<Value> {
 interface Entry<Value> {
   readonly lock: Lock
   readonly record: LockRecord
+  /** Aborts at the loss of the lock. */
   readonly signal: AbortSignal
+  /** For `load` and `flush`, whose work may go on after a timeout. It also aborts before the unlock. */
+  readonly hold: AbortController
   readonly value: Value
   /** Present while a flush or a `drop` is due. A store may refer to its cache, which must not stay reachable by that. */
   store: CacheStore<Value> | undefined
@@ -245,11 +251,14 @@ export class CacheKeeper<Value> {
     const lock = await acquireForLoad(this.#lockspace, this.#name, options)
     const record = lock.handle as LockRecord
     const signal = this.#watch(lock, record)
+    const hold = abortWith(new AbortController(), signal)
     try {
-      const value = await this.#runStep(record, () => store.load({ token: lock.token, signal }))
+      const grant = { token: lock.token, signal: hold.signal }
+      const value = await this.#runStep(record, () => store.load(grant))
       if (value !== undefined && Object(value) !== value) throw new TypeError(NO_OBJECT)
-      this.#entry = { lock, record, signal, value, store: ifItDrops(store) }
+      this.#entry = { lock, record, signal, hold, value, store: ifItDrops(store) }
     } catch (error) {
+      hold.abort(unlocked(record))
       unlock(lock)
       throw error
     }
@@ -304,8 +313,8 @@ export class CacheKeeper<Value> {
 
   /** Rejects if the lock is lost, because the next holder may have loaded before the flush has ended. */
   async #save(entry: Entry<Value>): Promise<void> {
-    const { record, value, signal } = entry
-    const grant = { token: record.token as bigint, signal }
+    const { record, value, hold } = entry
+    const grant = { token: record.token as bigint, signal: hold.signal }
     // An earlier flush with this token may still land, whatever becomes of this one.
     const stillInDoubt = entry.tokenInDoubt === grant.token ? grant.token : undefined
     entry.tokenInDoubt = grant.token
@@ -342,6 +351,7 @@ export class CacheKeeper<Value> {
     } catch (error) {
       onCallbackError(error)
     }
+    entry.hold.abort(unlocked(record))
     unlock(lock, entry.tokenInDoubt ? { invalidate: true } : FENCED)
     this.#markClean(entry)
   }
@@ -368,6 +378,10 @@ function ifItDrops<Value>(store: CacheStore<Value> | undefined): CacheStore<Valu
   return store?.drop ? store : undefined
 }
 
+function unlocked(record: LockRecord): Error {
+  return withoutStack(() => new LockUnlockedError(record.subject()))
+}
+
 function lossOfChanges(record: LockRecord): LockLostError {
   const end = { reason: 'asked', detail: 'the program stops, and `flush` keeps failing' } as const
   const lost = record.lostError() ?? new LockLostError(record.subject(), record.token, end)
@@ -379,6 +393,8 @@ function lossOfChanges(record: LockRecord): LockLostError {
 class Use extends GrantedLock {
   readonly #mode: LockMode
   #onEnd: (() => void) | undefined
+  #controller: AbortController | undefined
+  #follow: (() => void) | undefined
 
   constructor(record: LockRecord, mode: LockMode, onEnd: (() => void) | undefined) {
     super(record)
@@ -390,6 +406,19 @@ class Use extends GrantedLock {
     return this.#mode
   }
 
+  /** Aborts at the end of this use, because another program may read next without any unlock. */
+  override get signal(): AbortSignal {
+    const { signal } = this.handle
+    if (this.#controller === undefined) {
+      const controller = new ContextAbortController()
+      this.#controller = controller
+      this.#follow = () => controller.abort(signal.reason ?? unlocked(this.handle as LockRecord))
+      if (signal.aborted || this.#onEnd === undefined) this.#follow()
+      else onAbort(signal, this.#follow)
+    }
+    return this.#controller.signal
+  }
+
   override convert(): Promise<void> {
     return Promise.reject(new TypeError('a cache converts its lock itself'))
   }
@@ -397,6 +426,8 @@ class Use extends GrantedLock {
   override unlock(): Promise<void> {
     const onEnd = this.#onEnd
     this.#onEnd = undefined
+    if (this.#follow) offAbort(this.handle.signal, this.#follow)
+    this.#follow?.()
     onEnd?.()
     return Promise.resolve()
   }

@@ -136,3 +136,18 @@ test.for(Array.from({ length: 20 }, (_, at) => at + 1))(
     }
   },
 )
+
+test('the signals of a write and of its flush abort before another program is granted', async () => {
+  await using one = await testCluster()
+  const other = (await one.connect()).lockspace('s')
+  const signals = {}
+  const flush = (_, { signal }) => void Object.assign(signals, { flush: signal })
+  const cache = lockedCache(one.lockspace('s'), 'cache', { load: () => ({}), flush })
+  const aborted = () => [signals.write.aborted, signals.flush.aborted]
+  await cache.write((_, { signal }) => {
+    signals.write = signal
+    expect(signal.aborted).toBe(false)
+  })
+  expect(await other.request('cache', { mode: 'PR' }, aborted)).toEqual([true, false])
+  expect(await other.request('cache', aborted)).toEqual([true, true])
+})

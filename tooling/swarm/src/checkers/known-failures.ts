@@ -13,6 +13,8 @@ export const KNOWN_FAILURES = {
     'A program can lose its locks if its connections break while it blocks its event loop.',
   'unlock-unread':
     'An unlock rejects with LockLostError, although it has worked, if the program blocks for longer than a lease after it.',
+  'call-fails-in-lone-stop':
+    'A single node that is stopped while it recovers from its last start lets the sessions without a lock expire.',
   'orphan-too-many':
     'The first copy of a persistent request reaches its master after the program has failed over and ended.',
   'leave-ends-quorum':

@@ -212,7 +212,7 @@ export class ProgramChecker {
       kind: isLoss ? 'lost-lock' : 'failed-call',
       checker: 'programs',
       sentence,
-      known: isLoss ? this.#knownCause(program, error, since) : undefined,
+      known: isLoss ? this.#knownCause(program, error, since) : this.#knownCauseOfCall(error),
     })
   }
 
@@ -220,6 +220,13 @@ export class ProgramChecker {
     if (this.#unreadUnlocks.has(loss)) return 'unlock-unread'
     if (this.faults.hadSteps(program, since)) return 'lock-lost-in-steps'
     return this.faults.hadCutInBlock(program, since) ? 'lock-lost-in-block' : undefined
+  }
+
+  #knownCauseOfCall(error: unknown): KnownFailure | undefined {
+    if (!SessionClosedError.is(error) || error.reason !== 'connection-lost') return undefined
+    const [node, other] = this.#world.nodes
+    const isLeaving = node?.machine?.status(node.localNow()).state === 'leaving'
+    return isLeaving && other === undefined ? 'call-fails-in-lone-stop' : undefined
   }
 
   /** Call this when an unlock has failed, with the time for which its program has stood still during that call. */

@@ -14,8 +14,8 @@ const users = [
   user('capped', { lock: ['billing'], quota: { sessions: 5, locks: 5 } }),
 ]
 
-async function start() {
-  const three = await startThree(users, { timing: undefined, limits: {} })
+async function start(timing?: 'wan') {
+  const three = await startThree(users, { timing, limits: {} })
   for (const { node } of three.all)
     await expect.poll(() => node.status()).toMatchObject({ active: true, votes: { heard: 3 } })
   return three
@@ -45,9 +45,9 @@ test('the tickets and markers of each user survive their node', async () => {
 })
 
 test('a busy program of a limited user gets branches', async () => {
-  const space = (await (await start()).as('billing')).lockspace('billing')
-  const sessions = new Set<string>()
+  const space = (await (await start('wan')).as('billing')).lockspace('billing')
   const burst = async () => {
+    const sessions = new Set<string>()
     for (let at = 0; at < 200; at += 1)
       await space.request(`n${at}`, ({ handle }) => sessions.add(handle.session))
     return sessions.size

@@ -13,6 +13,7 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { ProcessId } from '../lines/types.ts'
 
+/** What the system shows of a process at one moment. */
 export interface ProcessSample {
   readonly startTime: number
   /** True if a signal or a tracer has stopped one of its threads. */

@@ -299,9 +299,9 @@ const bugs: readonly Bug[] = [
   {
     name: 'cache-shares-before-flush',
     file: 'packages/client/src/recipes/cache-keeper.ts',
-    find: 'const grant = { token: record.token as bigint, signal }',
+    find: 'const grant = { token: record.token as bigint, signal: hold.signal }',
     replace:
-      "const grant = { token: (entry.token ??= record.token), signal }\n void record.convert('PR')",
+      "const grant = { token: (entry.token ??= record.token), signal: hold.signal }\n void record.convert('PR')",
     note: 'a cache lets a reader in while it flushes',
     schedule: 'locked-caches',
   },

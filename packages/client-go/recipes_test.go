@@ -147,6 +147,22 @@ func TestATimeIsSkippedAndLoggedWhileAnEarlierOneIsAtWork(t *testing.T) {
 	equal(t, strings.Contains(logged.String(), "the run of 2031-01-01T12:00:01.000Z is skipped"), true)
 }
 
+func TestACancelledContextEndsOnlyAJobThatIsRepeated(t *testing.T) {
+	a, _ := twoClients(t)
+	for tick, takeOver := range map[string]bool{"finishes": false, "ends": true} {
+		stop, cancel := context.WithTimeout(background, time.Hour)
+		_, _ = a.RunOnce(stop, t.Name(), RunOnceOptions{Tick: tick, TakeOver: takeOver}, func(ctx context.Context, _ *Lock) error {
+			cancel()
+			_, isLimited := ctx.Deadline()
+			equal(t, isLimited, true)
+			equal(t, ctx.Err() != nil, takeOver)
+			return nil
+		})
+		is(t, stop.Err(), context.Canceled)
+		cancel()
+	}
+}
+
 func TestOnlyAFailedJobIsTakenOver(t *testing.T) {
 	a, b := twoClients(t)
 	options, failure := RunOnceOptions{AtLeast: time.Hour, TakeOver: true}, errors.New("failed")

@@ -74,8 +74,9 @@ func (o RunOnceOptions) request(name string) message {
 // planned time is also skipped, and logged, while an earlier run is still at work.
 // Any other call waits for its turn.
 //
-// Without TakeOver, [Client.Close] lets the job finish. The end of ctx still ends
-// the job's context, so give it none that a stop signal cancels.
+// Nobody repeats a job without TakeOver, so it outlasts [Client.Close] and the
+// cancellation of ctx. It ends with the deadline of ctx, and with the context of
+// other work in which it is nested.
 func (c *Client) RunOnce(ctx context.Context, name string, o RunOnceOptions, job Work) (ran bool, err error) {
 	m := o.request(name)
 	lock, err := c.acquire(ctx, name, m)
@@ -88,6 +89,14 @@ func (c *Client) RunOnce(ctx context.Context, name string, o RunOnceOptions, job
 	} else if err != nil {
 		return false, describe("run", name, err)
 	}
+	if !o.TakeOver && len(locksOf(ctx)) == 0 {
+		ctx = uncancelled{ctx}
+		if isLimited {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithDeadline(ctx, deadline)
+			defer cancel()
+		}
+	}
 	err, unlockErr := lock.runAndUnlock(ctx, func(ctx context.Context, lock *Lock) error {
 		ran = true
 		return job(ctx, lock)
@@ -97,6 +106,13 @@ func (c *Client) RunOnce(ctx context.Context, name string, o RunOnceOptions, job
 	}
 	return ran, err
 }
+
+// uncancelled is context.WithoutCancel, which Go 1.19 lacks.
+type uncancelled struct{ context.Context }
+
+func (uncancelled) Deadline() (time.Time, bool) { return time.Time{}, false }
+func (uncancelled) Done() <-chan struct{}       { return nil }
+func (uncancelled) Err() error                  { return nil }
 
 // runAndRelease ignores how the unlock ends: after the work, a loss is harmless.
 func (l *Lock) runAndRelease(ctx context.Context, work Work, success message) error {

@@ -13,6 +13,8 @@ spec:
       labels: { app: billing }
     spec:
       enableServiceLinks: false
+      # The agent sees that a Python program still runs while a long call keeps the GIL.
+      shareProcessNamespace: true
       securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
       initContainers:
         - name: agent

@@ -14,6 +14,8 @@ spec:
       labels: { app: billing }
     spec:
       enableServiceLinks: false
+      # The agent sees that a Python program still runs while a long call keeps the GIL.
+      shareProcessNamespace: true
       securityContext:
         runAsNonRoot: true
         seccompProfile:

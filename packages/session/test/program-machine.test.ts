@@ -202,7 +202,7 @@ test('a branch ends with a primary session whose expiry is first noticed by a re
   hold(primary)
   hold(branch)
   for (let at = 0; at < 100; at += 1) program.branches.sessionFor(resource, 0)
-  program.branches.onCandidate(target, 0, branch, { reserves: true, directory: [{}], status })
+  program.branches.onCandidate(target, 0, branch, { directory: [{}], status })
   expect(program.branches.isInUse).toBe(true)
   program.review(5_000)
   expect([primary.hasLostLocks, branch.hasLostLocks]).toEqual([true, true])

@@ -35,41 +35,48 @@ test('a node that opens no session does not greet', () => {
   expect(connection({ node: new wire.PeerVersion() }).tell(closed)).toEqual([closed])
 })
 
-const RELEASES = [
-  [undefined, '0.1.0'],
-  [2, '0.1.0'],
-  [4, '0.2.0'],
-  [6, '0.3.0'],
-  [7, undefined],
-  [8, undefined],
+const VERSIONS = [
+  [undefined, true],
+  [2, true],
+  [7, true],
+  [8, false],
+  [9, false],
 ] as const
+const tooOld = (who) =>
+  `the ${who} runs Holdfast 0.4.0 or earlier, which is too old: upgrade all nodes, programs and agents to 0.5.0 first`
 
-test.each(RELEASES)('a client of version %s is refused as %s', (version, release) => {
+test.each(VERSIONS)('a client of version %s is refused: %s', (version, isRefused) => {
   const node = new wire.PeerVersion()
-  connection({ node }).send(ticket, { ...ping, ...(version && { version }) })
-  expect(/the client runs Holdfast (\S+),/.exec(node.refusal)?.[1]).toBe(release)
+  connection({ node }).send(ticket, { ...ping, ...(version && { version }) }, ping)
+  expect(node.refusal).toBe(isRefused ? tooOld('client') : undefined)
 })
 
-test.each(RELEASES)('a node of version %s is refused as %s', (version, release) => {
+test.each(VERSIONS)('a node of version %s is refused: %s', (version, isRefused) => {
   const client = new wire.PeerVersion()
   const { send, tell } = connection({ client })
   send(ticket)
   tell(opened, { ...pong, ...(version && { version }) }, pong)
-  expect(/the node runs Holdfast (\S+),/.exec(client.refusal)?.[1]).toBe(release)
+  expect(client.refusal).toBe(isRefused ? tooOld('node') : undefined)
 })
 
 test('a handshake without an offer is refused', () => {
   const node = new wire.PeerVersion()
   connection({ node }).send({ ...ticket, ticket: 'a'.repeat(48) })
-  expect(node.refusal).toContain('0.1.0')
+  expect(node.refusal).toBe(tooOld('client'))
 })
 
-test('a standby connection to a node of 0.4.0 gets pongs without a version', () => {
+test('a node that does not greet is refused on a standby connection, too', () => {
   const client = new wire.PeerVersion()
   const { send, tell } = connection({ client })
   send({ kind: 'spare', call: 0 }, ping)
   tell(opened, pong)
-  expect(client.refusal).toBeUndefined()
+  expect(client.refusal).toBe(tooOld('node'))
+})
+
+test('a client takes the status of a node of 0.5.0', () => {
+  const status = { node: 'n1', state: 'member', epoch: 1, active: true, members: [] }
+  const report = { kind: 'report', call: 2, status, reserves: true }
+  expect(connection({}).tell(report)).toEqual([report])
 })
 
 test.each([{ timeoutMs: 5_000 }, { label: 'für' }, { timeoutMs: 0.5, label: 'why' }])(
@@ -87,51 +94,3 @@ test.each([{ timeoutMs: 5_000 }, { label: 'für' }, { timeoutMs: 0.5, label: 'wh
     expect([frame[1], connection({}).send(request)]).toEqual([7, [request]])
   },
 )
-
-test.each([7, 8])('a client of version %i gets only the status that it knows', (version) => {
-  const { send, tell } = connection({ node: new wire.PeerVersion() })
-  const known = { node: 'n1', state: 'member', epoch: 1, active: true, members: [] }
-  const status = { ...known, impaired: [{ node: 'n1', what: 'disk', why: 'a', help: 'b' }] }
-  send(ticket, { ...ping, version })
-  const [report] = tell({ kind: 'report', call: 2, status })
-  expect(report.status).toEqual(version === 7 ? known : status)
-})
-
-test.each([7, 8])('a client of version %i gets only the pong that it knows', (version) => {
-  const { send, tell } = connection({ node: new wire.PeerVersion() })
-  send(ticket, { ...ping, version })
-  const [pong] = tell({ kind: 'pong', call: 2, sent: 0, authorityMs: 9, isRecovering: true })
-  expect(pong.isRecovering).toBe(version === 7 ? undefined : true)
-})
-
-test.each([7, 8])('a client of version %i gets only the notice that it knows', (version) => {
-  const { send, tell } = connection({ node: new wire.PeerVersion() })
-  const [known, range] = [
-    { kind: 'blocking', lock: 2, mode: 'EX' },
-    { start: 5n, end: 9n },
-  ]
-  send(ticket, { ...ping, version })
-  expect(tell({ ...known, range })).toEqual([version === 7 ? known : { ...known, range }])
-})
-
-test.each([7, 8])('a node of version %i gets only the filter that it knows', (version) => {
-  const client = new wire.PeerVersion()
-  client.heardEvent({ ...pong, version })
-  const { filter } = client.callFor({ kind: 'query', call: 2, what: 'locks', filter: { first: 1 } })
-  expect(filter).toEqual(version === 7 ? {} : { first: 1 })
-})
-
-test.each([7, 8])('a node of version %i gets only the report of tasks that it knows', (version) => {
-  const client = new wire.PeerVersion()
-  client.heardEvent({ ...pong, version })
-  const { tasks, tasksOf } = client.callFor({ ...ping, tasks: [], tasksOf: 'a-secret' })
-  expect([tasks, tasksOf]).toEqual([[], version === 7 ? undefined : 'a-secret'])
-})
-
-test.each([7, 8])('a client of version %i gets only the counts that it knows', (version) => {
-  const node = new wire.PeerVersion()
-  node.heardCall({ ...ping, version })
-  const members = [{ counts: { grants: 1, waitedMs: 2, orphans: 3 } }]
-  const [{ status }] = node.eventsFor([{ kind: 'report', call: 2, status: { members } }])
-  expect(status.members[0].counts.orphans).toBe(version === 7 ? undefined : 3)
-})

@@ -168,7 +168,7 @@ export const redactReport: Redactor<Report> = fields({
   call: show,
   next: show,
   partial: show,
-  reserves: show,
+  reserves: hide,
   directory: each(fields({ id: show, weight: show })),
   status,
   sessions: each(session, (one, viewer) => seesSession(one.program, viewer)),

@@ -8,7 +8,7 @@ type Pong = Extract<SessionEvent, { readonly kind: 'pong' }>
 export type Verdict = string | undefined
 
 export interface CheckedPort extends SessionPort {
-  /** `undefined` until the node has granted a lease, and always with a node of 0.4.0. */
+  /** `undefined` until the node has granted a lease. */
   clusterId(): string | undefined
   /** Ends the session as if its node had refused it. */
   refuse(detail: string): void

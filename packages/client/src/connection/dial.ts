@@ -359,7 +359,6 @@ async function creatorOf(address: string, { cluster, tls, transport }: Dialing):
 interface Lifetime {
   /** A node frees the locks early only if this name lets it see that the process has ended. */
   readonly name?: string | undefined
-  /** Never 0, with which a node of 0.4.0 takes the end of the connection for a death. */
   readonly sentMs: Millis
 }
 

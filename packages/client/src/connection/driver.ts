@@ -14,7 +14,6 @@ import type {
 } from '@holdfast/session/internal'
 import type { SessionClock } from '../base/guarded-clock.ts'
 import { type Alarm, createAlarm } from '../base/waiting.ts'
-import { OUTLIVE_MS } from './dial.ts'
 import type { Seeker } from './dial-order.ts'
 
 /** Opens a port to the next node. If it retries internally, it calls `onFailed` after each failed round. */
@@ -36,11 +35,10 @@ const FIRST = 1
 
 /** Describes a port to the state machine. */
 export function connectionOf(
-  { outliveMs, isEmbedded, shortcut }: SessionPort,
+  { outliveMs = 0 }: SessionPort,
   connection: number = FIRST,
 ): Connection {
-  // With 0, a node of 0.4.0 would free the locks of a program that fails over.
-  return { connection, outliveMs: outliveMs || (isEmbedded || shortcut ? 0 : OUTLIVE_MS) }
+  return { connection, outliveMs }
 }
 
 export abstract class Driver<Input, Output extends { readonly kind: string }> {

@@ -5,7 +5,6 @@
 import { randomBytes } from 'node:crypto'
 import { reservationPrefix } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
-import { olderPeer } from '@holdfast/primitives/internal'
 import type { SessionEvent } from '@holdfast/session'
 import { delay, performance } from '@holdfast/transport/timers'
 import { CallRefusedError, LockRefusedError, LockTimeoutError } from '../base/errors.ts'
@@ -15,8 +14,6 @@ import type { Session } from '../session/session.ts'
 import type { LockRecord } from './lock-record.ts'
 
 type Answer = Extract<SessionEvent, { readonly kind: 'reserved' }>
-
-const OLDER_MEMBER = olderPeer('a node', '0.2.0')
 
 function randomId(): string {
   return randomBytes(16).toString('base64url')
@@ -112,7 +109,6 @@ async function succeeds(
     signal?.throwIfAborted()
     const { outcome } = await abortable(ask(at.home), signal)
     if (outcome === 'done') committedAt.set(at.home, performance.now())
-    if (outcome === 'unsupported') throw new CallRefusedError('reserve', OLDER_MEMBER)
     if (outcome !== 'retry') return outcome === 'done'
     await delay(backoffMs(5, tries, 5))
   }

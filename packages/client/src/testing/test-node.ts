@@ -111,7 +111,6 @@ export class TestNode {
         call: call.call,
         status: STATUS,
         directory: [],
-        reserves: true,
       })
     } else if (call.kind === 'query' && call.what === 'sessions') {
       this.#emit(session, { kind: 'report', call: call.call, sessions: this.#reports() })

@@ -46,11 +46,8 @@ test('tickets and markers give no warning', async () => {
   expectWarnings()
 })
 
-test.each([
-  ['reservation', { reserved: { kind: 'refused', reason: 'no room' } }],
-  ['reservation beside a member of 0.2.0', { reserved: { outcome: 'unsupported' } }],
-])('a refused %s fails the call, and no job runs', async (_, changes) => {
-  const space = await start(changes)
+test('a refused reservation fails the call, and no job runs', async () => {
+  const space = await start({ reserved: { kind: 'refused', reason: 'no room' } })
   await expect(handOver(await space.acquire('a'))).rejects.toThrow('refused')
   const job = vi.fn()
   for (const takeOver of [false, true])

@@ -67,7 +67,7 @@ export function noteVisibility(
   visibility.seesWrites ||=
     before?.view.clusterId === record.view.clusterId && before.stamp !== record.stamp
   // A writer without sequence numbers answers no probe, so no message would show that it lives.
-  if (serial === undefined && visibility.seesWrites) halt(state, olderPeer('a member', '0.1.0'))
+  if (serial === undefined && visibility.seesWrites) halt(state, olderPeer('a member'))
   visibility.isProven ||= serial !== undefined && serial >= (visibility.awaited?.serial ?? Infinity)
 }
 

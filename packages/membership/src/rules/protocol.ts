@@ -47,7 +47,7 @@ export function isTooOld(state: State, { speaks }: { readonly speaks: number }):
 }
 
 export function tooOldReason(node: NodeName): string {
-  return olderPeer(node, '0.3.0 or earlier')
+  return olderPeer(node)
 }
 
 /** Stored views may list older members, which are dead. A message shows that one lives. */

@@ -280,10 +280,7 @@ const check = isUnion<SessionEvent>({
   purged: [{ call: isUint(), count: isUint() }, {}],
   ordered: [{ call: isUint() }, {}],
   revoked: [{ call: isUint() }, {}],
-  reserved: [
-    { call: isUint(), outcome: isWord({ done: true, gone: true, retry: true, unsupported: true }) },
-    {},
-  ],
+  reserved: [{ call: isUint(), outcome: isWord({ done: true, gone: true, retry: true }) }, {}],
   saved: [{ call: isUint(), keptMs: isMillis }, { outlives: isFlag }],
   attached: [{ id: isName, saves: isFlag, hasOthers: isFlag }, {}],
   registered: [{}, {}],

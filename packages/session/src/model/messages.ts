@@ -225,7 +225,7 @@ export type SessionEvent =
        * direct sessions (branches).
        */
       readonly directory?: readonly DirectoryShare[]
-      /** With the status: always true. A client of 0.4.0 sends no `reserve` without it. */
+      /** A node of 0.5.0 sends it with the status. It means nothing. */
       readonly reserves?: boolean
       readonly sessions?: readonly SessionReport[]
       readonly locks?: readonly LockReport[]
@@ -251,7 +251,7 @@ export type SessionEvent =
   | {
       readonly kind: 'reserved'
       readonly call: number
-      readonly outcome: 'done' | 'gone' | 'retry' | 'unsupported'
+      readonly outcome: 'done' | 'gone' | 'retry'
     }
   /** The newest view contains the change of the admin command. */
   | { readonly kind: 'ordered'; readonly call: number }
@@ -269,11 +269,11 @@ export type SessionEvent =
       readonly offeredMs?: Millis
       /** A human-readable reason why the node's lease is about to expire. */
       readonly threat?: string
-      /** A member is silent, or the leases of a lost one have not run out. From version 8 on. */
+      /** A member is silent, or the leases of a lost one have not run out. */
       readonly isRecovering?: boolean
       /** The user has a newer token than this connection has shown. */
       readonly wantsToken?: boolean
-      /** Answers a ping that names version 8 or later, if the node grants a lease. */
+      /** Answers a ping that names a version, if the node grants a lease. */
       readonly clusterId?: string
       /** The version of the node: see `wire-version.ts`. */
       readonly version?: number

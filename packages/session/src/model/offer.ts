@@ -34,7 +34,7 @@ export function secretOfBranch(first: string, number: number): string {
 /** The name in the hello of an embedded program's branch. The hello's incarnation is that of the program's node. */
 export const MEMBER_PROGRAM = 'member-program'
 
-/** Begins the secret of an administrator's session, which a full node still accepts. A node of 0.4.0 sees no difference. */
+/** Begins the secret of an administrator's session, which a full node still accepts. */
 export const ADMIN_PREFIX = 'admin_'
 
 /** True for the call that opens such a session, or attaches it to another node. */

@@ -121,7 +121,7 @@ export class Door {
     const named = role === 'client' ? all.namedClients?.() : undefined
     const tokens = [...tokensOf(all, role), ...(pair ? [pair.token] : (named?.keys() ?? []))]
     const answer = this.challenges.answer(authorization, tokens)
-    if (answer === 'old') return refusal(401, olderPeer('the dialer', '0.1.0'))
+    if (answer === 'old') return refusal(401, olderPeer('the dialer'))
     if (answer === 'stale') {
       return refusal(503, 'the challenge is old or of another node: through a balancer, use wss://')
     }

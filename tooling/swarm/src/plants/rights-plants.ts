@@ -5,14 +5,6 @@ const lost = 'apps/node/src/rights/lost-rights.ts'
 
 const bugs: readonly Bug[] = [
   {
-    name: 'reservations-only-for-admins',
-    file: 'apps/node/src/rights/field-rules.ts',
-    find: 'reserves: show',
-    replace: 'reserves: hide',
-    schedule: 'tickets-in-failures',
-    note: 'the tickets and markers of an ordinary user die with their node',
-  },
-  {
     name: 'sessions-keep-their-rights',
     file: desk,
     find: 'for (const dispatcher of guard.open) dispatcher.onUsersChanged()',

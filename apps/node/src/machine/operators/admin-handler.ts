@@ -143,10 +143,9 @@ export class AdminHandler {
   }
 
   #status(session: SessionNumber, { call, scope }: SessionQuery, now: Instant): void {
-    // A client of 0.4.0 makes no reservation without `reserves`.
-    const offers = { directory: this.#context.directory(session), reserves: true }
+    const directory = this.#context.directory(session)
     const notify = (status: NodeStatus): void =>
-      this.#notify(session, { kind: 'report', call, status, ...offers })
+      this.#notify(session, { kind: 'report', call, status, directory })
     const ask: Parameters<typeof addCounts>[1] = (node, onCounts) =>
       this.#ask(node, { kind: 'counts' }, now, (answer) => onCounts(answer?.counts))
     if (scope === 'cluster') addCounts(this.#context.status(now), ask, notify)

@@ -8,9 +8,6 @@ import type { OpenSession } from './sessions.ts'
 
 type Ping = Extract<SessionCall, { readonly kind: 'ping' }>
 
-/** A client of an earlier version would refuse the field. */
-const CLUSTER_ID_VERSION = 8
-
 export class Pings {
   readonly #context: SessionManagerContext
   readonly #lifetimes: Lifetimes
@@ -76,9 +73,9 @@ export class Pings {
   }
 
   /** Only a cluster that grants leases can be a second one beside another. */
-  #clusterFor({ version = 0 }: Ping, grantedMs: Millis): { readonly clusterId?: string } {
+  #clusterFor({ version }: Ping, grantedMs: Millis): { readonly clusterId?: string } {
     const { view } = this.#context.membership
-    const isDue = view !== undefined && grantedMs > 0 && version >= CLUSTER_ID_VERSION
+    const isDue = view !== undefined && grantedMs > 0 && version !== undefined
     return isDue ? { clusterId: view.clusterId } : {}
   }
 

@@ -38,7 +38,7 @@ export interface WatchRequest extends SharedSessionParts {
 export interface Nodes {
   /** That of the session's route. */
   readonly address: string
-  /** The cluster of the session; `undefined` on a node of 0.4.0. */
+  /** The cluster of the session; `undefined` until a node has named it. */
   readonly clusterId: string | undefined
   readonly given: readonly string[]
   /** True if the thread may use discovered addresses. */

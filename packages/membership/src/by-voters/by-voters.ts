@@ -34,7 +34,7 @@ import {
 import { onAccepted } from './paxos/proposer.ts'
 import { plan, proposeAfterPoll, resignWithoutQuorum } from './plan.ts'
 import { finishMove, onSameNameCluster } from './same-name-clusters.ts'
-import { noteDisk } from './voter-poll.ts'
+import { notePoll } from './voter-poll.ts'
 import { isVoterMessage, type VoterState } from './voter-state.ts'
 export const byVoters: Agreement<VoterState> = {
   electorate(state) {
@@ -89,7 +89,7 @@ function take(state: VoterState, input: MembershipInput): void {
 
 /** Handles the messages that elect a leader and decide the next view. */
 function receive(state: VoterState, from: ProcessId, message: MembershipMessage): void {
-  noteDisk(state, message.storageId)
+  notePoll(state, message)
   switch (message.kind) {
     case 'heartbeat':
       answerHeartbeat(state, from, message)

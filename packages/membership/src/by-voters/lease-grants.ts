@@ -14,11 +14,18 @@ import type { HeartbeatPart } from '../rules/agreement.ts'
 import { grantLease } from '../rules/heartbeat.ts'
 import { isVoter, send } from '../rules/state.ts'
 import { noteLeader } from './leader-contact.ts'
+import { openPoll } from './voter-poll.ts'
 import { sendWhenStored, type VoterState } from './voter-state.ts'
 export function heartbeatPart(state: VoterState, view: View): HeartbeatPart {
   const { current } = state.role
   if (current.kind !== 'leader') return { fields: {}, alsoTo: [] }
-  return { fields: { leading: current.ballot }, alsoTo: potentialBootstrappers(state, view) }
+  const fields = { leading: current.ballot }
+  const alsoTo = potentialBootstrappers(state, view)
+  const poll = openPoll(state)
+  if (poll === undefined) return { fields, alsoTo }
+  // A witness that asks to join is not in the view yet.
+  const nextVoters = poll.next.voters.map(({ node }) => node)
+  return { fields: { ...fields, poll: poll.nonce }, alsoTo: [...alsoTo, ...nextVoters] }
 }
 
 /**

@@ -45,8 +45,16 @@ export interface Leadership {
   readonly kind: 'leader'
   readonly ballot: Ballot
   proposal: Proposal | undefined
-  /** The disks that have responded, and until when their responses count: see `voter-poll.ts`. */
-  poll?: { readonly disks: Set<string | undefined>; readonly until: Instant }
+  poll?: Poll
+}
+
+/** The leader's check that the voters of `next` are alive: see `voter-poll.ts`. */
+export interface Poll {
+  readonly next: View
+  readonly nonce: number
+  /** The disks that have answered. Their answers count until `until`. */
+  readonly disks: Set<string | undefined>
+  readonly until: Instant
 }
 
 /** What this process has seen of leaders and their ballots. */

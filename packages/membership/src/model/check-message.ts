@@ -46,7 +46,7 @@ import type {
 
 const isEnvelope = hasShape<Envelope>(
   { cluster: isNonEmptyString(CLUSTER_LENGTH_MAX), epoch: isEpoch, address: isAddress },
-  { clusterId: isId, storageId: isId },
+  { clusterId: isId, storageId: isId, polled: isUint() },
 )
 
 const arePeers = isListOf<string>(isNodeName, MEMBERS_MAX + VOTERS_MAX)
@@ -74,6 +74,7 @@ const bodies: Shapes<MessageBody> = {
     { sequence: isUint(), active: isEpoch, suspects: arePeers, lateness: isUint(LATENESS_MAX) },
     {
       leading: isBallot,
+      poll: isUint(),
       outstanding,
       data: isData,
       isHandingOver: isFlag,

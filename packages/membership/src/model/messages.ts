@@ -16,6 +16,8 @@ export interface Envelope {
   readonly address: string
   /** The identity of the sender's disk; absent for a node without one. */
   readonly storageId?: string
+  /** With `storageId`: the nonce of the last poll that the sender has received, or 0. */
+  readonly polled?: number
 }
 
 export interface Destination {
@@ -59,6 +61,8 @@ export type MessageBody =
       readonly active: Epoch
       /** The sender's ballot. Present while the sender leads. */
       readonly leading?: Ballot
+      /** The nonce of the leader's open poll of the next voters. */
+      readonly poll?: number
       /** Members that the sender suspects. */
       readonly suspects: readonly NodeName[]
       /** The sender's lateness score: 0 when it runs on time, up to 8 when it often runs late. */

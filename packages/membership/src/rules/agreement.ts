@@ -51,7 +51,14 @@ export interface StoreStatus {
 export interface HeartbeatPart {
   readonly fields: Pick<
     MessageOf<'heartbeat'>,
-    'leading' | 'outstanding' | 'hasNoStore' | 'lacked' | 'serial' | 'timeline' | 'confirmed'
+    | 'leading'
+    | 'poll'
+    | 'outstanding'
+    | 'hasNoStore'
+    | 'lacked'
+    | 'serial'
+    | 'timeline'
+    | 'confirmed'
   >
   /** Nodes outside the view that get the heartbeat, too. */
   readonly alsoTo: readonly NodeName[]

@@ -102,6 +102,7 @@ export function commonState(
       hasInit: false,
       joined: undefined,
       heartbeats: 0,
+      polled: 0,
       orders: new Map(),
       data: options.self.data,
       handover: undefined,

@@ -14,6 +14,8 @@ export interface Lifecycle {
   joined: Epoch | undefined
   /** The number of the last heartbeat that this process sent. */
   heartbeats: number
+  /** The nonce of the last poll that this process has received, or 0: see `voter-poll.ts`. */
+  polled: number
   /** Admin commands issued at this node and not yet answered, by number. */
   readonly orders: Map<number, string>
   /** What this process wants the views to say about it. */

@@ -138,7 +138,7 @@ function envelopeOf(state: State): Envelope {
     epoch: epochOf(state),
     address: state.options.self.address,
     ...(clusterId === undefined ? {} : { clusterId }),
-    ...(storageId === undefined ? {} : { storageId }),
+    ...(storageId === undefined ? {} : { storageId, polled: state.life.polled }),
   }
 }
 

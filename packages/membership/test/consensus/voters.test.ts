@@ -27,6 +27,40 @@ function kindsFrom(world: World, node: string): Set<string> {
 
 const late = { votes: 1 }
 
+describe('the only vote of a member that leaves', () => {
+  function withStandby(): World {
+    const world = running({ genesis: ['a'], hosts: { b: late } })
+    world.start('b')
+    world.run(4000)
+    expect(votersOf(world, 'a')).toBe('a')
+    return world
+  }
+
+  it.each([
+    { isDead: false, voters: 'b' },
+    { isDead: true, voters: 'a' },
+  ])('goes to $voters when packets of b are late, and its death is $isDead', (row) => {
+    const world = withStandby()
+    world.rule = (from) => (from === 'b' ? 600 : undefined)
+    world.run(1000)
+    if (row.isDead) world.crash('b')
+    world.input('a', { kind: 'leave' })
+    world.run(3000)
+    expect(votersOf(world, 'a')).toBe(row.voters)
+  })
+
+  it('goes to a member of 0.5.0, which echoes no poll', () => {
+    const world = withStandby()
+    world.rule = (from, _, message) => {
+      if (from === 'b') Reflect.deleteProperty(message, 'polled')
+      return undefined
+    }
+    world.input('a', { kind: 'leave' })
+    world.run(1000)
+    expect(votersOf(world, 'a')).toBe('b')
+  })
+})
+
 describe('the vote of a voter that is gone', () => {
   it('passes to the machine that replaces it, whatever its name', () => {
     const world = running({ hosts: { d: late } })

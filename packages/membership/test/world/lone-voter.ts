@@ -230,6 +230,7 @@ export function said(orders: readonly unknown[]): readonly (readonly [string, Bo
       epoch: _e,
       address: _a,
       storageId: _s,
+      polled: _p,
       ...body
     } = output.message
     return [[output.to.node, body] as const]

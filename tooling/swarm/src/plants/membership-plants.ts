@@ -325,6 +325,14 @@ export const membershipPlants: readonly Bug[] = [
     schedule: 'shrinks-quickly',
   },
   {
+    name: 'late-packet-answers-poll',
+    file: 'packages/membership/src/by-voters/voter-poll.ts',
+    find: 'if (polled === poll.nonce) poll.disks',
+    replace: 'poll.disks',
+    note: 'a late packet of a dead node answers the poll, so that node gets the only vote',
+    schedule: 'shrinks-quickly',
+  },
+  {
     name: 'removal-takes-no-vote',
     file: 'packages/membership/src/rules/admin-commands.ts',
     find: 'voters: view.voters.filter((voter) => voter.node !== node)',

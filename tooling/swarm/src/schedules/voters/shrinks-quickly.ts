@@ -5,7 +5,8 @@ import { inRounds, type Stage } from '../script/stage.ts'
 
 /**
  * An operator stops three of five nodes, each as soon as the one before has gone. The last two must grant locks.
- * Then one of them gets the only vote. The other one dies, and the voter is restarted before it can notice that.
+ * Then one of them gets the only vote. The other one dies, and the voter is restarted while late packets of the dead
+ * node still arrive.
  */
 export const shrinksQuickly: Schedule = inRounds({
   name: 'shrinks-quickly',
@@ -41,8 +42,11 @@ function stopInTurn(stage: Stage, running: readonly WorldNode[]): void {
 function loseStandby(stage: Stage, running: readonly WorldNode[]): void {
   const leader = stage.leader()
   if (leader?.machine?.view?.voters.length !== 1) return
-  for (const node of running) if (node !== leader) node.crash()
-  // The last messages of the dead node arrive first.
-  stage.after(stage.promiseMs / 20, () => leader.give({ kind: 'leave' }))
+  const lateMs = stage.promiseMs / 4
+  stage.install(({ from }) => (from === leader.name ? 'pass' : { delaysMs: [lateMs] }))
+  stage.after(lateMs, () => {
+    for (const node of running) if (node !== leader) node.crash()
+    leader.give({ kind: 'leave' })
+  })
   stage.expectService(10 * stage.promiseMs, [leader])
 }

@@ -8,7 +8,7 @@
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import type { HeldLock } from '../holder/lock.ts'
-import { has } from '../model/flags.ts'
+import { flag, has } from '../model/flags.ts'
 import { type LoneLock, reportedNumberOf, unmastered } from '../model/lone-lock.ts'
 import type { Route } from '../model/route.ts'
 import type { RouteMessage } from '../protocol/route-messages.ts'
@@ -62,11 +62,12 @@ export class Reclaims {
     const entry = this.#tables.holders.registry.sessions.get(session)
     this.holder.stop(session)
     if (entry !== undefined) entry.phase = 'replaced'
+    const found = { mayLeaveOrphan: false }
     while (entry !== undefined && entry.lone.size + entry.locks.size > 0) {
       for (const lock of entry.lone.scan()) yield this.#forgetLone(entry.lone.get(lock))
-      for (const lock of entry.locks.values()) yield* this.#forgetSubtree(lock)
+      for (const lock of entry.locks.values()) yield* this.#forgetSubtree(lock, found)
     }
-    this.#tables.emit({ kind: 'route', session, step: 'forgotten' })
+    this.#tables.emit({ kind: 'route', session, step: 'forgotten', ...found })
   }
 
   /** Of a lock that this node masters, the master's half stays. */
@@ -85,8 +86,9 @@ export class Reclaims {
   }
 
   /** No child outlives its parent. */
-  *#forgetSubtree(lock: HeldLock): Job {
-    for (const child of lock.below ?? []) yield* this.#forgetSubtree(child)
+  *#forgetSubtree(lock: HeldLock, found: { mayLeaveOrphan: boolean }): Job {
+    for (const child of lock.below ?? []) yield* this.#forgetSubtree(child, found)
+    found.mayLeaveOrphan ||= mayLeaveOrphan(lock)
     if (this.#tables.holders.registry.lockOf(lock.session, lock.sessionLock) === lock)
       this.#forgetLock(lock)
     yield this.#tables.countVisits(visitsPerRecord)
@@ -146,4 +148,10 @@ export class Reclaims {
     this.master.install()
     yield* this.holder.install()
   }
+}
+
+/** True for an adoption or a persistent lock whose request, conversion or reclaim has not completed. */
+function mayLeaveOrphan({ traits, pending, isReclaiming }: HeldLock): boolean {
+  const isOpen = pending !== undefined || isReclaiming
+  return isOpen && has(traits | (pending?.flags ?? 0), flag.persistent | flag.adopt)
 }

@@ -13,8 +13,11 @@ export type RouteStep = {
   readonly session: number
 } /** A master has each lock of the ledger, and each unanswered call is on its way again. */ & (
   | { readonly step: 'reclaimed' }
-  /** This node has no record of the session's locks any more. */
-  | { readonly step: 'forgotten' }
+  /**
+   * This node has no record of the session's locks any more. With `mayLeaveOrphan`, one of its messages may still be
+   * on its way to a master, and would change the orphans there if it arrived after the session's end.
+   */
+  | { readonly step: 'forgotten'; readonly mayLeaveOrphan: boolean }
   /** The client claims a lock that it cannot hold. The caller must end the session. */
   | { readonly step: 'failed'; readonly reason: string }
 )

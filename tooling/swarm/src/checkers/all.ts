@@ -5,7 +5,6 @@ import type { Checker } from './checker.ts'
 import { createCompatibleGrants } from './compatible-grants.ts'
 import { createDeadlocks } from './deadlocks.ts'
 import type { IsExempt } from './exemptions.ts'
-import type { Report } from './failures.ts'
 import { createFairOrder } from './fair-order.ts'
 import { createFirstOutcome } from './first-outcome.ts'
 import { createKeptPlaces } from './kept-places.ts'
@@ -34,7 +33,7 @@ import { createViewsRise } from './views-rise.ts'
 export function createCheckers(
   world: { readonly calm: boolean; readonly nodes: readonly { readonly clockRate: number }[] },
   locks: KnownLocks,
-  { isExempt, report }: { readonly isExempt: IsExempt; readonly report: Report },
+  { isExempt }: { readonly isExempt: IsExempt },
 ): readonly Checker[] {
   const faultFreeOnly = world.calm ? [createFairOrder()] : []
   return [
@@ -43,7 +42,7 @@ export function createCheckers(
     createViewsRise(),
     createOnePower(),
     createNoActAfterEviction(isExempt),
-    createOrphans(isExempt, report),
+    createOrphans(isExempt),
 
     createCompatibleGrants(),
     createServiceExclusion(),

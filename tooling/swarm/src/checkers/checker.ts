@@ -60,8 +60,6 @@ export interface Checker {
    * A client has requested an adoption, the adoption has failed, or the client will never receive its result.
    */
   onAdopting?(belief: Belief, step: 'asked' | 'failed' | 'unheard'): void
-  /** A session has ended, and the first copy of a persistent request that it has repeated may still be on its way. */
-  onLateRequest?(resource: string): void
   /** A client has requested a purge, the purge has dropped its orphans, or the purge was refused. */
   onPurging?(scope: PurgeScope, step: 'asked' | 'purged' | 'refused'): void
   onWaits?(fact: WaitsFact): void

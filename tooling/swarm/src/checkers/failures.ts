@@ -3,7 +3,6 @@
  * the world goes on, so that it cannot hide a later violation.
  */
 import type { Instant } from '@holdfast/primitives'
-import { Violation } from './checker.ts'
 import type { KnownFailure } from './known-failures.ts'
 
 /** A lock or a call was given up without need, or a recovery took longer than its bound. */
@@ -24,11 +23,6 @@ export interface Failure extends Finding {
 }
 
 export type Report = (finding: Finding) => void
-
-/** For a checker that runs outside a world, as in a test. */
-export const throwFinding: Report = ({ checker, sentence }) => {
-  throw new Violation(checker, sentence)
-}
 
 /** The name under which a failure is counted. */
 export function labelOf({ kind, known }: Finding): string {

@@ -15,10 +15,6 @@ export const KNOWN_FAILURES = {
     'An unlock rejects with LockLostError, although it has worked, if the program blocks for longer than a lease after it.',
   'call-fails-in-lone-stop':
     'A single node that is stopped while it recovers from its last start lets the sessions without a lock expire.',
-  'orphan-too-many':
-    'The first copy of a persistent request reaches its master after the program has failed over and ended.',
-  'leave-ends-quorum':
-    'A late packet answers for a lost disk, so the leader lets a voter leave, and no quorum is left.',
 } as const
 
 export type KnownFailure = keyof typeof KNOWN_FAILURES

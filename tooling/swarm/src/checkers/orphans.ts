@@ -6,7 +6,6 @@ import { sameRange } from '../base/ranges.ts'
 import { type Checker, Violation } from './checker.ts'
 import { type Claim, conflict } from './conflict.ts'
 import { createExemptions, type IsExempt } from './exemptions.ts'
-import { type Report, throwFinding } from './failures.ts'
 
 const NAME = 'orphans'
 
@@ -16,8 +15,6 @@ interface ResourceOrphans {
   readonly certain: Map<Belief, Incarnation>
   /** The number of orphans that may also exist, in an unknown mode. */
   doubtful: number
-  /** How many late copies of persistent requests may have left an orphan too many. That is a known failure. */
-  lateRequests: number
   /** The former beliefs of doubtful orphans that no known adoption or purge can have taken. */
   readonly untouched: Set<Belief>
   /** True when an adoption was sent and its result never arrived. The master may still execute it. */
@@ -32,10 +29,7 @@ interface ResourceOrphans {
  *
  * The checker `compatible-grants` covers that an orphan blocks conflicting locks until it is adopted or purged.
  */
-export function createOrphans(
-  isExempt: IsExempt = createExemptions(),
-  report: Report = throwFinding,
-): Checker {
+export function createOrphans(isExempt: IsExempt = createExemptions()): Checker {
   const resources = new DefaultMap<string, ResourceOrphans>(noOrphans)
   const purges = new Purges()
   return {
@@ -53,11 +47,7 @@ export function createOrphans(
       const { client, mode, resource } = fact.belief
       if (!fact.adopted || mode === undefined || adopt(resources.of(resource), fact, mode)) return
       const sentence = `${client} adopted ${mode} on ${resource}, which nobody left, or somebody has adopted before`
-      if (resources.of(resource).lateRequests-- === 0) throw new Violation(NAME, sentence)
-      report({ kind: 'violation', checker: NAME, sentence, known: 'orphan-too-many' })
-    },
-    onLateRequest(resource) {
-      resources.of(resource).lateRequests += 1
+      throw new Violation(NAME, sentence)
     },
     /**
      * When the adopter and the master are lost together, perhaps no node knows of the adoption. The node that
@@ -121,7 +111,6 @@ function noOrphans(): ResourceOrphans {
   return {
     certain: new Map(),
     doubtful: 0,
-    lateRequests: 0,
     untouched: new Set(),
     contested: false,
     adopted: new Map(),

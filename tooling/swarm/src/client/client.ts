@@ -52,7 +52,7 @@ class VirtualClient implements Client {
     this.name = name
     this.#setup = setup
     this.#process = new ClientProcess({ ...setup, guardMs: setup.limits.guardMs })
-    this.#table = new ClientLockTable({ client: name, tell, now, isInFault: setup.isInFault })
+    this.#table = new ClientLockTable({ client: name, tell, now })
     this.#responses = new ResponseHandler(this, this.#table, setup)
   }
 

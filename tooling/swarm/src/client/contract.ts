@@ -87,8 +87,6 @@ export interface ClientSetup {
   readonly keepsLocks: boolean
   readonly isExempt: IsExempt
   readonly report: Report
-  /** True from the start of a fault until the cluster has recovered from it. */
-  readonly isInFault: () => boolean
   /** With tunnels: how late each side may notice that its connection has ended. */
   readonly tunnelMs?: Millis | undefined
   /** The longest delay in one direction between the client and a node. */

@@ -37,16 +37,12 @@ export interface LockTableSetup {
   /** Reports the client's beliefs to the checkers. */
   readonly tell: Hooks
   readonly now: () => Instant
-  /** True while a fault may delay the messages between nodes. */
-  readonly isInFault: () => boolean
 }
 
 export class ClientLockTable {
   readonly locks = new Map<number, ClientLock>()
   readonly orphans: ExpectedOrphans
   readonly #setup: LockTableSetup
-  /** The resources of persistent requests that were sent again in a failover, while the first copy may be late. */
-  readonly #repeated: string[] = []
   /** As in the client library, lock ids and call ids come from one counter. */
   readonly numbers = { last: 0 }
 
@@ -285,14 +281,12 @@ export class ClientLockTable {
    * may have succeeded without the client's knowledge.
    */
   moved(): void {
-    const { tell, now, isInFault } = this.#setup
+    const { tell, now } = this.#setup
     for (const lock of this.locks.values()) {
       if (lock.granted === undefined) this.endWait(lock)
       else tell.onReclaim(lock.belief, lock.granted)
       if (lock.pending?.kind === 'adopt') tell.onAdopting(lock.belief, 'unheard')
       if (lock.belief.mode !== undefined) tell.onMoved({ at: now(), belief: lock.belief })
-      if (lock.pending?.kind === 'request' && lock.persistent === true && isInFault())
-        this.#repeated.push(lock.belief.resource)
     }
   }
 
@@ -330,7 +324,6 @@ export class ClientLockTable {
       }
     }
     this.locks.clear()
-    for (const resource of this.#repeated.splice(0)) tell.onLateRequest(resource)
   }
 
   /**

@@ -1,6 +1,5 @@
 import type { View } from '@holdfast/membership'
 import type { Epoch, NodeName } from '@holdfast/primitives'
-import type { FaultName } from '../base/fault-names.ts'
 import type { WorldNode } from '../base/world-node.ts'
 import type { World } from '../world/world.ts'
 
@@ -36,23 +35,6 @@ function votersWithLog({ nodes }: World, view: View, victim: WorldNode): readonl
     return node !== victim && header?.cluster === view.clusterId ? header.epoch : 0
   })
   return (view.formerVoters ?? []).filter(({ epoch }) => epoch >= Math.max(...epochs))
-}
-
-/**
- * True if a leave has left the voters without a quorum of intact disks, in a world with late packets. The leader
- * polls the next voters before it drops a vote, so only a late packet can have answered for a lost disk.
- */
-export function hasLeaveEndedQuorum(world: World): boolean {
-  const hasHad = (...names: readonly FaultName[]): boolean =>
-    names.some((name) => (world.counts.faults[name] ?? 0) > 0)
-  const view = world.newestView()
-  return (
-    hasHad('lost-disk', 'replace') &&
-    hasHad('leave', 'retire') &&
-    hasHad('stray-datagrams', 'late-packets') &&
-    view !== undefined &&
-    !hasQuorumWithout(world, view)
-  )
 }
 
 /** True from the request to leave, which a view reflects only later. */
@@ -96,7 +78,7 @@ export function* knownViews(world: World): Generator<View> {
   }
 }
 
-function hasQuorumWithout(world: World, view: Voters, victim?: WorldNode): boolean {
+function hasQuorumWithout(world: World, view: Voters, victim: WorldNode): boolean {
   const sound = new Set<string>()
   for (const node of world.nodes) {
     const record = node.disk.record as RecordShape | undefined

@@ -182,6 +182,14 @@ export const movePlants: readonly Bug[] = [
     schedule: 'late-conversions',
   },
   {
+    name: 'replay-before-flush',
+    file: routes,
+    find: 'if (mayLeaveOrphan) this.rounds',
+    replace: 'if (false) this.rounds',
+    note: 'P4: a persistent request of the last route arrives after the end of its session, and leaves an orphan',
+    schedule: 'late-requests',
+  },
+  {
     name: 'replay-before-all-answer',
     file: 'apps/node/src/machine/routes/broadcast-rounds.ts',
     find: 'round.waitsFor.size > 0',

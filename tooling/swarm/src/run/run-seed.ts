@@ -3,12 +3,11 @@ import type { Failure, Finding } from '../checkers/failures.ts'
 import { drawOptions, type ForcedOptions } from '../draw/draw-options.ts'
 import { withSlew } from '../draw/draw-slew.ts'
 import { withDrawnTimeout } from '../draw/draw-timeout.ts'
-import { hasLeaveEndedQuorum } from '../faults/lose-disk.ts'
 import { withPrograms } from '../programs/with-programs.ts'
 import { findSchedule } from '../schedules/schedules.ts'
 import type { WorkCounts } from '../world/counts.ts'
 import type { SwarmOptions } from '../world/options.ts'
-import { createWorld, type World } from '../world/world.ts'
+import { createWorld } from '../world/world.ts'
 import { runPhases } from './phases.ts'
 import { findSavedWorld } from './saved-worlds.ts'
 import type { WorldSpec } from './world-spec.ts'
@@ -38,7 +37,7 @@ export async function runSeed(given: RunOptions): Promise<SeedResult> {
       await (await import('../programs/run-with-programs.ts')).runWithPrograms(world)
     else runPhases(world)
   } catch (error) {
-    world.report(toViolation(world, error))
+    world.report(toViolation(error))
   }
   const { counts, simulation, failures } = world
   counts.events = simulation.events
@@ -65,17 +64,9 @@ function restore(name: string): SwarmOptions {
   return { ...drawOptions(options.seed, { programs }), ...options, schedule, tieBreaker }
 }
 
-function toViolation(world: World, error: unknown): Finding {
-  if (error instanceof Violation) {
-    const { checker, message: sentence } = error
-    const isKnown = checker === 'service-returns' && hasLeaveEndedQuorum(world)
-    return {
-      kind: 'violation',
-      checker,
-      sentence,
-      known: isKnown ? 'leave-ends-quorum' : undefined,
-    }
-  }
+function toViolation(error: unknown): Finding {
+  if (error instanceof Violation)
+    return { kind: 'violation', checker: error.checker, sentence: error.message }
   if (!(error instanceof Error))
     return { kind: 'violation', checker: 'thrown', sentence: `${error}` }
   return { kind: 'violation', checker: error.name, sentence: error.stack ?? error.message }

@@ -9,6 +9,7 @@ import { firstNodeReplaced } from './bootstrap/first-node-replaced.ts'
 import { namesakeBehindACut } from './bootstrap/namesake-behind-a-cut.ts'
 import { triedAlone } from './bootstrap/tried-alone.ts'
 import { branchNodeFails } from './failover/branch-node-fails.ts'
+import { lateRequests } from './failover/late-requests.ts'
 import { loneMoves } from './failover/lone-moves.ts'
 import { lyingClient } from './failover/lying-client.ts'
 import { manyMembers } from './failover/many-members.ts'
@@ -225,7 +226,7 @@ export const schedules: readonly Schedule[] = [
 ]
 
 /** No seed draws these. A longer list above would change the worlds of the seeds that planted bugs name. */
-export const byNameOnly: readonly Schedule[] = [manyMembers, admittedTwice]
+export const byNameOnly: readonly Schedule[] = [manyMembers, admittedTwice, lateRequests]
 
 const all = [...schedules, ...forPrograms, ...byNameOnly]
 

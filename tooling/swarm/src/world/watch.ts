@@ -255,7 +255,6 @@ function combineCheckers(checkers: readonly Checker[]): Hooks {
     onOrphan: hook('onOrphan'),
     onOrphanConfirmed: hook('onOrphanConfirmed'),
     onAdopting: hook('onAdopting'),
-    onLateRequest: hook('onLateRequest'),
     onPurging: hook('onPurging'),
     onWaits: hook('onWaits'),
     onDenial: hook('onDenial'),

@@ -345,7 +345,6 @@ export class World {
       keepsLocks: this.#keepsLocks,
       isExempt: this.isExempt,
       report: this.report,
-      isInFault: () => this.faultLog.hadFailure(options.name, now()),
       tunnelMs: this.options.tunnelMs,
       latencyMs: this.options.clientLatencyMs,
       isClosing: () => this.#closing,

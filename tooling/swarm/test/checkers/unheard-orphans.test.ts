@@ -53,13 +53,3 @@ test.each(['hang', 'cut'])('after %s alone the client has left nothing', (step) 
   client[step](12_000)
   expect(adopt).toThrow(/nobody left/)
 })
-
-test('a late request explains one orphan too many, as a known failure', () => {
-  const known = []
-  const orphans = createOrphans(undefined, (finding) => known.push(finding.known))
-  const adopt = () => orphans.onGrant(grant(belief('adopter'), 'EX', { adopted: true }))
-  orphans.onLateRequest('a/r')
-  adopt()
-  expect(known).toEqual(['orphan-too-many'])
-  expect(adopt).toThrow(/nobody left/)
-})

@@ -1,7 +1,7 @@
 /**
  * Broadcast rounds for session failover. A round sends a request to every member, including this node, and
  * completes when all have responded. `route-messages.ts` describes the three kinds: `register`, `move` and the
- * poll (`roll-call`).
+ * poll (`roll-call`). A `flush` only waits for the links, and travels as a `register` without an entry.
  *
  * Invariant: a round needs responses from all members of one view, so a view change restarts it. Only a poll
  * that a higher route's poll has covered ends early (`endPolls`).
@@ -16,7 +16,7 @@ import type { RegistryEntry, RouteAsk, RouteMessage } from './route-messages.ts'
 import type { Route } from './route-table.ts'
 
 interface Round {
-  readonly what: RouteAsk['what']
+  readonly what: RouteAsk['what'] | 'flush'
   readonly route: Route
   readonly onEnd: () => void
   waitsFor: Set<NodeId>
@@ -40,7 +40,7 @@ export class BroadcastRounds {
     this.#node = node
   }
 
-  begin(what: RouteAsk['what'], route: Route, onEnd: () => void): void {
+  begin(what: Round['what'], route: Route, onEnd: () => void): void {
     this.#lastAsk += 1
     const round = { what, route, onEnd, waitsFor: new Set<NodeId>() }
     this.#byAsk.set(this.#lastAsk, round)
@@ -48,14 +48,22 @@ export class BroadcastRounds {
   }
 
   #ask(ask: number, round: Round): void {
-    const { what, route } = round
+    const { route } = round
+    const what = round.what === 'flush' ? 'register' : round.what
     round.waitsFor = new Set(this.#members)
     // Only this node may know of the route that replaced this one. A member that answered now could accept the
     // client afterwards, under that route's extension (T4).
     round.isDeferred = what === 'roll-call' && !this.#node.mayPoll()
     if (round.isDeferred) return
-    const entry = what === 'roll-call' ? undefined : this.#node.entryOf(route)
-    const request = { ask, what, id: route.id, route: route.number, ...(entry && { entry }) }
+    const hasEntry = round.what === 'register' || round.what === 'move'
+    const entry = hasEntry ? this.#node.entryOf(route) : undefined
+    const request = {
+      ask,
+      what,
+      id: route.id,
+      route: route.number,
+      ...(entry && { entry }),
+    } as const
     for (const to of this.#members) this.#node.send(to, { kind: 'route-ask', ...request })
   }
 

@@ -40,7 +40,7 @@ export interface Route {
   withheld?: { readonly locks: Set<number>; readonly detail: string }
   /** True once masters have answered for all other locks. */
   isReclaimed?: boolean
-  /** False once the engine has dropped its records of the locks. */
+  /** False once the engine has dropped its records of the locks, and P4 holds for them. */
   hasRecords: boolean
   /** True once the client has sent `close`, which makes polling the members unnecessary. */
   isGivenUp: boolean

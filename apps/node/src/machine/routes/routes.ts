@@ -11,6 +11,8 @@
  *   (`roll-call`). The poll starts once the client can no longer rely on this route's lease.
  * - P3: A replay takes effect only when no member has lock records of an earlier route, so no node reports a lock
  *   that has since been released.
+ * - P4: By then each call of an earlier route that could leave an orphan has reached its master. A master forgets a
+ *   route when it ends, so it could not tell a later arrival from a new request.
  *
  * Lease expiry alone is not enough for P2. A client may have left n1 and hold a valid lease from n2, with its
  * reclaims still in flight. If n1 freed the locks when the lease it granted expired, they could get a second
@@ -177,11 +179,16 @@ export class Routes {
   }
 
   /** The engine has dropped its records of a replaced route. */
-  onForgotten(session: SessionNumber): void {
+  onForgotten(session: SessionNumber, mayLeaveOrphan: boolean): void {
     const route = this.table.get(session)
     if (route === undefined) return
-    route.hasRecords = false
-    this.#answerDue(route.id)
+    const release = (): void => {
+      route.hasRecords = false
+      this.#answerDue(route.id)
+    }
+    // P4: links keep their order, so a member that has answered has also read the route's calls.
+    if (mayLeaveOrphan) this.rounds.begin('flush', route, release)
+    else release()
   }
 
   /** The engine has closed the session. */

@@ -214,7 +214,7 @@ export class RouteCalls {
   ): void {
     const { routes, end } = this.#sessionManager
     const route = routes.table.get(output.session)
-    if (output.step === 'forgotten') routes.onForgotten(output.session)
+    if (output.step === 'forgotten') routes.onForgotten(output.session, output.mayLeaveOrphan)
     else if (!isOpen) return
     else if (output.step === 'failed') end(output.session, 'refused', output.reason, now)
     else if (route?.phase === 'reclaiming') {

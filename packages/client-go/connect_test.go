@@ -77,17 +77,17 @@ func TestAnOlderAgentIsRefused(t *testing.T) {
 		failed <- err
 	}()
 	s.accept()
-	s.say(`"kind":"hello","version":1,"revision":2`)
+	s.say(`"kind":"hello","version":1,"revision":3`)
 	err := <-failed
 	is(t, err, ErrRefused)
-	equal(t, strings.Contains(err.Error(), "the agent runs Holdfast 0.3.0"), true)
+	equal(t, strings.Contains(err.Error(), "the agent runs Holdfast 0.4.0"), true)
 }
 
 func TestARequestPollsWhileTheAgentIsFull(t *testing.T) {
 	s := newScript(t, Config{})
 	ask(background, s.client, "a", nil)
 	s.accept()
-	s.say(`"kind":"hello","version":1,"revision":3,"callsMax":2`)
+	s.say(`"kind":"hello","version":1,"revision":4,"callsMax":2`)
 	first := s.expect("request")
 	ask(background, s.client, "a", nil)
 	second := s.expect("request")

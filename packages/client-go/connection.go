@@ -146,20 +146,14 @@ func (c *connection) handle(line string) {
 	}
 }
 
-func olderAgent(revision int) string {
-	release := "0.2.0"
-	if revision == 2 {
-		release = "0.3.0"
-	}
-	return "the agent runs Holdfast " + release + ", which is too old: upgrade all nodes, programs and agents to 0.4.0 first"
-}
+const olderAgent = "the agent runs Holdfast 0.4.0 or earlier, which is too old: upgrade all nodes, programs and agents to 0.5.0 first"
 
 var handlers = map[string]func(*connection, *reply){
 	"pong":   (*connection).onPong,
 	"closed": func(c *connection, r *reply) { c.end(&LostError{r.Reason, r.Detail}) },
 	"hello": func(c *connection, r *reply) {
-		if r.Revision < 3 {
-			c.end(&LostError{"refused", olderAgent(r.Revision)})
+		if r.Revision < 4 {
+			c.end(&LostError{"refused", olderAgent})
 			return
 		}
 		if r.CallsMax > 0 {

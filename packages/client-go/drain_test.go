@@ -104,13 +104,13 @@ func TestTheEndOfASessionWaitsForWork(t *testing.T) {
 	})
 }
 
-func (s *script) work(revision int) (*rollback, line) {
+func (s *script) work() (*rollback, line) {
 	started := make(chan *rollback)
 	go func() {
 		started <- startRollback(func(work Work) error { return s.client.WithLock(background, "a", nil, work) })
 	}()
 	s.accept()
-	s.say(`"kind":"hello","version":1,"revision":%d`, revision)
+	s.say(`"kind":"hello","version":1,"revision":4`)
 	request := s.expect("request")
 	s.trust()
 	s.complete(request, `"outcome":"granted","mode":"EX","token":"7"`)
@@ -119,9 +119,9 @@ func (s *script) work(revision int) (*rollback, line) {
 
 func TestHungWorkKeepsALostConnectionForOneLease(t *testing.T) {
 	s := newScript(t, Config{})
-	r, request := s.work(3)
+	r, request := s.work()
 	defer close(r.mayEnd)
-	equal(t, request["scoped"], nil) // That agent would refuse the field.
+	equal(t, request["scoped"], true)
 	s.say(`"kind":"closed","reason":"revoked"`)
 	<-r.signalled
 	s.pass(workPatience - 1)
@@ -141,7 +141,7 @@ func TestALongCloseSaysForWhatItWaits(t *testing.T) {
 	s, lines := newScript(t, Config{}), make(logLines, 9)
 	log.SetOutput(lines)
 	defer log.SetOutput(os.Stderr)
-	r, _ := s.work(4)
+	r, _ := s.work()
 	closed := later(s.client.Close)
 	said := <-lines
 	close(r.mayEnd)

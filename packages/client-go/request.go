@@ -70,8 +70,8 @@ func (c *connection) request(ctx context.Context, name string, m message) (*Lock
 	waits, probe := !m.NoQueue, m
 	// The agent finds no deadlock for a slot with a timeout, so a try tells afterwards whether it was busy.
 	mustProbe := waits && m.Kind == "slot" && m.Holds != ""
+	m.Scoped = true // The agent keeps each lost lock until its unlock.
 	c.mu.Lock()
-	m.Scoped = c.revision >= 4 // The agent keeps each lost lock until its unlock.
 	// Near the agent's limit a request polls. To wait for room could hang: all
 	// the others may be waiting for a lock that this caller holds.
 	isCrowded := m.Kind == "request" && len(c.calls) >= c.callsMax*9/10

@@ -76,7 +76,7 @@ func (s *script) accept() line {
 
 func (s *script) greet() {
 	s.accept()
-	s.say(`"kind":"hello","version":1,"revision":3`)
+	s.say(`"kind":"hello","version":1,"revision":4`)
 }
 
 func (s *script) say(format string, values ...any) {

@@ -41,8 +41,6 @@ type RunOnceOptions struct {
 	DueAt time.Time
 	// TakeOver makes the others wait. One starts the job again if it fails or its program dies.
 	TakeOver bool
-	// Deprecated: RunOnce always returns with the end of the job.
-	ReturnEarly bool
 }
 
 // request passes on all that is set, so that the agent refuses what conflicts.

@@ -41,10 +41,10 @@ test.each(Object.entries(VARIANTS))(
 
 test.each([
   [[], '45000'],
-  [[{ name: 'HOLDFAST_LEAVE_MS', value: '7s' }], '7s'],
+  [[{ name: 'HOLDFAST_SHUTDOWN_TIMEOUT_MS', value: '7s' }], '7s'],
 ])('with the extraEnv %j, a pod has one time limit for its shutdown', async (extraEnv, value) => {
   const [{ env }] = (await render({ extraEnv })).StatefulSet.spec.template.spec.containers
-  expect(env.filter(({ name }) => /LEAVE|SHUTDOWN/.test(name))).toMatchObject([{ value }])
+  expect(env.filter(({ name }) => /SHUTDOWN/.test(name))).toMatchObject([{ value }])
 })
 
 test.each(['postgres', 'etcd'])('a pod on %s first asks its Service', async (membership) => {

@@ -82,17 +82,13 @@ test('leaders and followers see those of Node.js, and who holds a lock', {
 })
 
 test('a job runs once, also when its program exits', { tags: 'slow' }, async () => {
-  const [one, other, early] = [
-    await programOf(agent),
-    await programOf(agent),
-    { returnEarly: true },
-  ]
-  await ends(one.call('run-once', job('nightly', early)), 'granted')
+  const [one, other] = [await programOf(agent), await programOf(agent)]
+  await ends(one.call('run-once', job('nightly')), 'granted')
   await ends(one.call('unlock', { lock: 1, done: true }), 'unlocked')
   one.die()
   await (await space.acquire('nightly')).unlock()
-  expect(await runOnce(space, 'nightly', { atLeastMs: 60_000, ...early }, () => 1)).toBe(false)
-  await ends(other.call('run-once', job('nightly', early)), 'denied')
+  expect(await runOnce(space, 'nightly', { atLeastMs: 60_000 }, () => 1)).toBe(false)
+  await ends(other.call('run-once', job('nightly')), 'denied')
   await ends(other.call('run-once', job('late', { dueAt: 1 })), 'timed-out')
 })
 

@@ -15,7 +15,7 @@ const read = (file: string): string => readFileSync(join(MODULE, file), 'utf8')
 const README = read('README.md')
 const EXAMPLE = read('examples/invoice/main.go')
 const PATH = /^module (.+)/m.exec(read('go.mod'))?.[1]
-const ONCE = { atLeastMs: 3_600_000, returnEarly: true }
+const ONCE = { atLeastMs: 3_600_000 }
 
 const has = (program: string): boolean => spawnSync(program, ['-h']).error === undefined
 const hasGo = has('go')

@@ -120,10 +120,10 @@ with lead("boss", about="Python") as term:
   })
 
   test('shares jobs with Node.js', { tags: 'slow' }, async (context) => {
-    const options = { atLeastMs: 600_000, returnEarly: true }
+    const options = { atLeastMs: 600_000 }
     const job = (name: string) => runOnce(stage.cluster.lockspace('jobs'), name, options, () => 0)
     expect(await job('a')).toBe(true)
-    const text = `print([run_once(job, id, space="jobs", at_least=600, return_early=True) for job in "ab"])`
+    const text = `print([run_once(job, id, space="jobs", at_least=600) for job in "ab"])`
     expect(await startPython(text, agent.env, context).next()).toBe('[False, True]')
     expect(await job('b')).toBe(false)
   })

@@ -86,7 +86,7 @@ def test_a_job_runs_once(holdfast_kit, again):
     async def job(held):
         held.check()
 
-    options = {"at_least": 600, "return_early": True}
+    options = {"at_least": 600}
     assert asyncio.run(holdfast.run_once_async("job", job, **options))
     assert not run_once("job", pytest.fail, **options)
     holdfast_kit.make_busy("a")
@@ -107,7 +107,7 @@ def test_a_job_runs_once_for_its_period_or_tick(holdfast_kit):
     ]:
         assert run_once("job", id, **first)
         assert not run_once("job", pytest.fail, **again)
-    for wrong in [{}, {"every": 1, "tick": 1}, {"tick": ""}, {"every": 1, "return_early": True}]:
+    for wrong in [{}, {"every": 1, "tick": 1}, {"tick": ""}]:
         with pytest.raises(TypeError):
             run_once("job", pytest.fail, **wrong)
 

@@ -37,7 +37,7 @@ class Peer:
         self.socket.settimeout(PATIENCE)
         self.lines = self.socket.makefile("rb")
         self.hello = self.read("hello")
-        self.write(kind="hello", version=1, **{"revision": 3, **more})
+        self.write(kind="hello", version=1, **{"revision": 4, **more})
 
     def read(self, kind):
         """The next line that is no ping. With `None`, the end of the connection."""
@@ -410,9 +410,9 @@ def test_a_token_of_the_environment_reaches_no_other_agent(accept, monkeypatch):
     assert ("token" in peer.hello, block.held.token) == (False, 1)
 
 
-@pytest.mark.parametrize(("revision", "release"), [(1, "0.2.0"), (2, "0.3.0")])
-def test_an_older_agent_is_refused(accept, revision, release):
+@pytest.mark.parametrize("revision", [1, 3])
+def test_an_older_agent_is_refused(accept, revision):
     call = in_thread(lambda: lock("a").__enter__())
     accept(revision=revision)
-    with pytest.raises(LockError, match=f"the agent runs Holdfast {release}.*to 0.4.0 first"):
+    with pytest.raises(LockError, match="the agent runs Holdfast 0.4.0 or .*to 0.5.0 first"):
         call.result(PATIENCE)

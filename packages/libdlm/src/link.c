@@ -14,7 +14,7 @@
 #include <sys/socket.h>
 
 #define OLDER_AGENT                                                                                \
-  "the agent runs Holdfast 0.3.0 or earlier, which is too old: upgrade it to 0.4.0 first"
+  "the agent runs Holdfast 0.4.0 or earlier, which is too old: upgrade it to 0.5.0 first"
 
 enum { PING_MS = 250, HELLO_MS = 30000, LEAVE_MS = 2000, WHY_BYTES = 400 };
 // A connection that ends within STEADY_MS is a failure. Calls fail after FAILURES_MAX in a row.
@@ -131,7 +131,7 @@ static void on_line(struct handle *h, const char *line) {
   } else if (has_text(line, "kind", "recall")) {
     h->link.recall = number_in(line, "recall");
   } else if (has_text(line, "kind", "hello")) {
-    if (number_in(line, "revision") >= 3)
+    if (number_in(line, "revision") >= 4)
       on_hello(h);
     else
       end_connection(h, EPERM, OLDER_AGENT);

@@ -220,7 +220,7 @@ describe.skipIf(!canBuild)('the libraries (needs cc and libdlm-dev)', { tags: 'e
     ['CW', /SIGKILL.*left it in another mode/],
   ] as const)('look at the mode %s of a conversion that has failed', async ([mode, words]) => {
     const answers = {
-      hello: { kind: 'hello', version: 1, revision: 3 },
+      hello: { kind: 'hello', version: 1, revision: 4 },
       ping: { kind: 'pong', trustMs: 600_000 },
       request: { outcome: 'granted', mode: 'PR' },
       convert: { outcome: 'deadlock', mode },

@@ -4,7 +4,7 @@ export interface StoredRecord {
   readonly stamp: string
   /**
    * JSON in ASCII: about 1 KB, and 320 bytes for each member. A record with hand-over tickets and `runOnce`
-   * markers has up to 256 KiB more, or three times that if their names are not ASCII. Beside a node of 0.4.0 it holds a secret, so never log it.
+   * markers has up to 256 KiB more, or three times that if their names are not ASCII. One from before 0.5.0 holds a secret, so never log it.
    */
   readonly text: string
   /**

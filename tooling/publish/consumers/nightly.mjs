@@ -14,7 +14,7 @@ const cluster = await embed({
 
 /** Stops the only node afterwards, so that the marker must outlast it. */
 export async function runNightly() {
-  const options = { atLeastMs: 600_000, returnEarly: true }
+  const options = { atLeastMs: 600_000 }
   const hasRun = await runOnce(cluster.lockspace('jobs'), 'nightly', () => undefined, options)
   await cluster.close()
   return String(hasRun)

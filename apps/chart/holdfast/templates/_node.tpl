@@ -53,7 +53,7 @@
     - name: HOLDFAST_OUTAGE_MS
       value: {{ int . | squote }}
     {{- end }}
-    {{- if not (regexMatch "\"HOLDFAST_(LEAVE|SHUTDOWN_TIMEOUT)_MS\"" (toJson .Values.extraEnv)) }}
+    {{- if not (contains "\"HOLDFAST_SHUTDOWN_TIMEOUT_MS\"" (toJson .Values.extraEnv)) }}
     # A stopping node waits for its programs, whose DNS caches may have old addresses of the other pods.
     - name: HOLDFAST_SHUTDOWN_TIMEOUT_MS
       value: '45000'

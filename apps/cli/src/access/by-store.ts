@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ListedMember, MemberSource } from '@holdfast/client/internal'
 import { type FullRecord, StoreOperator, storeAt } from '@holdfast/node/internal/daemon'
-import { messageOf } from '@holdfast/primitives/internal'
+import { messageOf, olderPeer } from '@holdfast/primitives/internal'
 import { EXIT, ExitError, usageError } from '../io/exit-code.ts'
 import { runningNodes } from './discovery.ts'
 
@@ -92,10 +92,11 @@ async function openRoute(operator: StoreOperator): Promise<Route> {
 
 /** A key that stays is useless without this process, and newer ones displace it. */
 export async function withdrawKey(operator: StoreOperator): Promise<void> {
-  await onStore(operator, (signal) => operator.listKey(false, signal), WITHDRAW_MS).catch(() => [])
+  await onStore(operator, (signal) => operator.listKey(false, signal), WITHDRAW_MS).catch(
+    () => undefined,
+  )
 }
 
-/** A member of 0.4.0 has no key, but on this machine it leaves its token for its user. */
 async function listMembers(operator: StoreOperator): Promise<readonly ListedMember[]> {
   const record = await onStore(operator, async (signal): Promise<FullRecord> => {
     const found = await operator.read(signal)
@@ -103,11 +104,9 @@ async function listMembers(operator: StoreOperator): Promise<readonly ListedMemb
     return found
   })
   const { members } = operator.processesOf(record)
-  const here = members.some(({ pair }) => pair === undefined) ? await nodesHere(operator) : []
-  return members.map(({ node, incarnation, address = '', pair }) => {
-    const local = here.find((one) => one.incarnation === incarnation)
-    return local ? { node, address: local.address } : { node, address, pair }
-  })
+  // Only the releases before 0.5.0 have written members in a format without keys.
+  if (members.length > 0 && record.format < 3) throw unavailable(olderPeer('a member'))
+  return members.map(({ node, address = '', pair }) => ({ node, address, pair }))
 }
 
 /** A copy of the store lists the same members, so the place must match, too. Only PostgreSQL's needs an answer. */

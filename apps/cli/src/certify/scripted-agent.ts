@@ -98,7 +98,7 @@ export class ScriptedConnection {
 
   #take(line: Message): void {
     const { kind, sent, recall } = line
-    if (kind === 'hello') this.write({ kind, version: 1, revision: 3 })
+    if (kind === 'hello') this.write({ kind, version: 1, revision: 4 })
     else if (kind === 'ping') {
       this.ping = { sent, at: Date.now() }
       if (!this.isSilent) this.write(this.pong(this.ping, this.#script.trustMs))

@@ -1,14 +1,13 @@
 // @module-tag extended
 /** A node frees a program's locks before their lease expires only when it sees that the process has ended. */
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
-import { readFileSync, rmSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@holdfast/client'
 import { createNode } from '@holdfast/node'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { checkOut, hasCommit, REPOSITORY } from '../releases/checkout.ts'
-import { folderOfTest } from '../support/folder.ts'
+import { expect, onTestFinished, test } from 'vitest'
+import { REPOSITORY } from '../releases/checkout.ts'
 import { SOURCE, watch } from '../support/running.ts'
 import { Tunnel } from '../support/tunnel.ts'
 
@@ -18,9 +17,9 @@ const EARLY_MS = 4_000
 const OWN_PIDS = ['unshare', '--pid', '--fork', '--kill-child', '--mount-proc']
 const canUnshare = spawnSync('unshare', [...OWN_PIDS.slice(1), 'true']).status === 0
 
-function start([file = '', ...args]: readonly string[], root = REPOSITORY) {
+function start([file = '', ...args]: readonly string[]) {
   const env = { ...process.env, HOLDFAST_CLIENT_TOKEN: token }
-  const running = watch(spawn(file, args, { cwd: join(root, 'apps/cli'), env }))
+  const running = watch(spawn(file, args, { cwd: join(REPOSITORY, 'apps/cli'), env }))
   onTestFinished(() => void running.child.kill('SIGKILL'))
   return running
 }
@@ -37,7 +36,7 @@ async function startNode(): Promise<string> {
 }
 
 /** `within` is a command that runs the program. */
-async function startHolder(address: string, { within = [], root = REPOSITORY, ...options } = {}) {
+async function startHolder(address: string, { within = [], ...options } = {}) {
   const code = `import { connect } from '@holdfast/client'
     const cluster = await connect('${address}', ${JSON.stringify({ token, ...options })})
     const lock = await cluster.lockspace('a').acquire('job')
@@ -46,10 +45,7 @@ async function startHolder(address: string, { within = [], root = REPOSITORY, ..
       await cluster.lockspace('a').request('other', () => undefined)
       console.log('held', lock.held)
     })`
-  const holder = start(
-    [...within, process.execPath, SOURCE, '--input-type=module', '-e', code],
-    root,
-  )
+  const holder = start([...within, process.execPath, SOURCE, '--input-type=module', '-e', code])
   await holder.said('holds')
   return { ...holder, pid: Number(/pid (\d+)/.exec(holder.stdout())?.[1]) }
 }
@@ -164,39 +160,3 @@ test.runIf(spawnSync('ss', ['-V']).status === 0)(
     await expectKept(holder, rival)
   },
 )
-
-const RELEASE = '0cd6eec0'
-
-describe.runIf(hasCommit(RELEASE))('with 0.4.0', () => {
-  let root: string
-  beforeAll(() => {
-    root = checkOut(RELEASE)
-  })
-  afterAll(() => rmSync(root, { recursive: true }))
-
-  async function startOldNode(): Promise<string> {
-    const own = ['--name=n1', '--port=0', '--quick-start', '--data-dir', await folderOfTest()]
-    const node = start(
-      [process.execPath, SOURCE, 'src/main.ts', 'node', ...own, '--timing=wan'],
-      root,
-    )
-    await node.said('is active')
-    return /listens at (\S+)/.exec(node.stdout())?.[1] ?? ''
-  }
-
-  test('its node takes a program of today, and waits out the lease when the connection ends', async () => {
-    const address = await startOldNode()
-    const holder = await startHolder(address)
-    const rival = await startRival(address)
-    holder.child.kill('SIGKILL')
-    expect([await rival.isEarly(), await rival.granted]).toEqual([false, true])
-  })
-
-  test('its program gives no proof, so the lease is waited out', async () => {
-    const address = await startNode()
-    const holder = await startHolder(address, { root })
-    const rival = await startRival(address)
-    holder.child.kill('SIGKILL')
-    expect([await rival.isEarly(), await rival.granted]).toEqual([false, true])
-  })
-})

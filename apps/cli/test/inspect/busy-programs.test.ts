@@ -121,7 +121,7 @@ test('`why` tells the reservation of a ticket from that of a marker', async () =
   const cluster = await connect(nodes[0].address, { token })
   const space = cluster.lockspace('default')
   await handOver(await space.acquire('parcel'))
-  await runOnce(space, 'nightly', () => 1, { atLeastMs: 600_000, returnEarly: true })
+  await runOnce(space, 'nightly', () => 1, { atLeastMs: 600_000 })
   await cluster.close()
   const why = async (name: string) => (await holdfast('why', name)).stdout
   await expect.poll(() => why('parcel')).toContain('held by a hand-over ticket')

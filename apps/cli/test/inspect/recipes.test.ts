@@ -116,7 +116,7 @@ test('only an abandoned orphan gets the advice to release it', async () => {
   const cluster = await open('shop')
   const space = cluster.lockspace('left')
   await handOver(await space.acquire('parcel'))
-  await runOnce(space, 'nightly', () => 1, { atLeastMs: 600_000, returnEarly: true })
+  await runOnce(space, 'nightly', () => 1, { atLeastMs: 600_000 })
   await (await space.acquire('lost', { persistent: true })).unlock({ orphan: true })
   await cluster.close()
   expect(await said('why', 'left/lost')).toContain('holdfast release')

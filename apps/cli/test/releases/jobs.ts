@@ -50,7 +50,6 @@ export function jobsAt(now: number) {
     ticks('time without a zone', '2027-01-05T03:00', '2027-01-05T03:00Z'),
     ticks('time before 1970', new Date(-DAY_MS), new Date(-1)),
     job('atLeastMs', ...pause()),
-    job('atLeastMs, deprecated flags', ...pause({ leaveMark: true, returnEarly: true })),
     job('takeOver, atLeastMs', ...pause(takeOver)),
     job('takeOver, period', [day(0, takeOver)], day(-1, takeOver)),
     ticks('takeOver, time', time, planned(-1), takeOver),

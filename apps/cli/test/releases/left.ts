@@ -12,7 +12,9 @@ export function textOf(left: object): string {
   })
 }
 
-function revive(_key: string, value) {
+function revive(key: string, value) {
+  // The changelog says to delete these options.
+  if (key === 'leaveMark' || key === 'returnEarly') return undefined
   if (value?.$date) return new Date(value.$date)
   if (value?.$bytes) return Uint8Array.fromHex(value.$bytes)
   return value?.$bigint ? BigInt(value.$bigint) : value

@@ -14,7 +14,7 @@ const isMarked = async (space, job: string): Promise<boolean> =>
 /** Leaves the marker of `job`, that of `old` as an orphan, and a ticket and two orphans that are no markers. */
 async function leaveAll(space): Promise<void> {
   const range = { start: dueAt, end: dueAt + 3_600_000 }
-  await runOnce(space, 'job', () => undefined, { dueAt, atLeastMs: 3_600_000, returnEarly: true })
+  await runOnce(space, 'job', () => undefined, { dueAt, atLeastMs: 3_600_000 })
   await handOver(await space.acquire('order'), { withinMs: 3_600_000 })
   for (const [name, options] of [['old/ran', { range }], ['plain/ran'], ['file', { range }]])
     await (await space.acquire(name, options)).handle.unlock({ orphan: true })

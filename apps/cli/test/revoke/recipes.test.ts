@@ -99,7 +99,7 @@ test.each(['report', 'x'.repeat(254)])(
   'a failed job runs again after `release`: %#',
   async (job) => {
     await using cluster = await open('shop')
-    const terms = { atLeastMs: 600_000, returnEarly: true }
+    const terms = { atLeastMs: 600_000 }
     let runs = 0
     const fail = () => Promise.reject(new Error(`run ${++runs}`))
     const attempt = () =>

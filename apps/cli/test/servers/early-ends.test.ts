@@ -33,7 +33,7 @@ test.each(['--data-dir=', '--store=sqlite:'])('with %sPATH', { timeout: 300_000 
     onTestFinished(() => cluster.close())
     return { node, cluster, space: cluster.lockspace('s') }
   }
-  const nightly = { dueAt: Date.now(), atLeastMs: 3_600_000, returnEarly: true }
+  const nightly = { dueAt: Date.now(), atLeastMs: 3_600_000 }
   const isSingle = flag === '--data-dir='
 
   const first = await serve()

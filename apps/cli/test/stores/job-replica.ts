@@ -37,7 +37,7 @@ const commands = {
   give: async (name) => handOver(await space.acquire(name), { withinMs: atLeastMs }),
   redeem: (ticket) => redeem(space, ticket).then(({ name }) => name),
   try: async (name) => (await space.tryAcquire(name)) !== undefined,
-  run: (name) => runOnce(space, name, () => undefined, { atLeastMs, returnEarly: true }),
+  run: (name) => runOnce(space, name, () => undefined, { atLeastMs }),
   // The form of the manual's nightly job, which sets its marker after the work.
   finish: (name) =>
     runOnce(space, name, () => undefined, {

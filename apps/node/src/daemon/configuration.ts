@@ -46,7 +46,7 @@ export function readConfiguration({
   const { faults, warnings } = diagnostics
   const entries = file === undefined ? [] : readEntries(file, diagnostics)
   if (entries === undefined) return { ok: false, faults }
-  const variables = variablesOf(environment)
+  const variables = readVariables(environment)
   const sources = { flags, environment: variables }
   faults.push(...removedSettings(sources, entries), ...unknownKeys(entries))
   checkVariables(Object.keys(variables), diagnostics)
@@ -87,12 +87,6 @@ function transportErrors(absent: ReadonlySet<string>): readonly string[] {
   return ['host', 'port', 'socketPath', 'tlsCert', 'tlsKey', 'tlsCa']
     .filter((key) => !absent.has(key))
     .map((key) => `${key}: a custom transport does not use it; see transportOptions`)
-}
-
-/** The chart and the manifests of 0.4.0 set `HOLDFAST_LEAVE_MS`. */
-function variablesOf(environment: ConfigurationSources['environment']): Record<string, string> {
-  const { HOLDFAST_LEAVE_MS: ofManifest, ...others } = readVariables(environment)
-  return { ...(ofManifest && { HOLDFAST_SHUTDOWN_TIMEOUT_MS: ofManifest }), ...others }
 }
 
 function defaultsOnStore(absent: ReadonlySet<string>): Partial<NodeSettings> {

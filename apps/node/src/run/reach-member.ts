@@ -15,8 +15,6 @@ export function reachOf(
   return async (node) => {
     const listed = view()?.members.find((one) => one.node === node)?.address ?? ''
     const pair = await register.peerKeys.forDial({ node, address: listed })
-    if (pair.publicKey === undefined)
-      throw new Error('a member of 0.4.0 admits no program by a key')
     // The port serves both protocols, and framed TCP costs less.
     const address = listed.replace(/^wss:/, 'tls:').replace(/^ws:/, 'tcp:')
     const trusted = tls?.ca !== undefined && { tls: { ca: tls.ca } }

@@ -73,7 +73,7 @@ test.for([
   [{ peerToken }, { peerToken }, true],
   [{ peerToken }, { peerToken: 'the-token-of-nobody' }, false],
   [{ peerToken }, {}, false],
-  // The steps by which a cluster of 0.4.0 takes on a token.
+  // The steps by which a cluster takes on a token.
   [{ sparePeerToken: peerToken }, {}, true],
   [{ sparePeerToken: peerToken }, { peerToken }, true],
 ])('a node with %j and one with %j form a cluster: %s', async ([own, other, isAdmitted]) => {

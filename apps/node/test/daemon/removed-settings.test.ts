@@ -11,13 +11,13 @@ const sources = {
   file: (values) => ({ file: { name: 'n.json', text: JSON.stringify(values) } }),
 }
 
-describe.each(Object.entries(sources))('in the %s', (kind, source) => {
+describe.each(Object.entries(sources))('in the %s', (_, source) => {
   test.each([
     ['aloneMs', 'singleNodeOutageMs'],
     ['graceMs', 'sessionTimeoutMs'],
     ['spareClientToken', 'secondaryClientToken'],
     ['sparePeerToken', 'secondaryPeerToken'],
-    ...(kind === 'variables' ? [] : [['leaveMs', 'shutdownTimeoutMs']]),
+    ['leaveMs', 'shutdownTimeoutMs'],
   ])('%s stops the node, and the error names %s', (old, key) => {
     const { faults } = read(source({ [old]: 'the-value-may-be-secret' }))
     expect(faults).toEqual([expect.stringContaining(`use ${flagOf(key)}, ${variableOf(key)} or`)])
@@ -28,12 +28,6 @@ describe.each(Object.entries(sources))('in the %s', (kind, source) => {
     const { faults } = read(source({ skipRehearsal: true }))
     expect(faults).toEqual([expect.stringMatching(/^skipRehearsal: .*remove it$/)])
   })
-})
-
-test('the variable of the manifests of 0.4.0 works, and yields to its successor', () => {
-  const timeoutOf = (environment) => read({ environment }).settings.shutdownTimeoutMs
-  expect(timeoutOf({ HOLDFAST_LEAVE_MS: '45000' })).toBe(45_000)
-  expect(timeoutOf({ HOLDFAST_LEAVE_MS: '45000', HOLDFAST_SHUTDOWN_TIMEOUT_MS: '7s' })).toBe(7_000)
 })
 
 test('an error about two settings has their standard names', () => {

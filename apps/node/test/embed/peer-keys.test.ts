@@ -105,7 +105,7 @@ describe.each(WAYS)('over %s', (scheme, host) => {
     await expect(transportOf('n2', host, { peerKeys: borrowed }).dial(targets[0])).rejects.toThrow()
   })
 
-  test('the secret of 0.4.0 counts until each member has a key, and never again', async () => {
+  test('the secret in an old record opens no connection, and the first write drops it', async () => {
     const members = ['n1', 'n2', 'n3'].map((node, at) => ({
       ...{ ...processOf(node), id: at + 1, joined: 1, address: node },
       ...{ votes: 0, weight: 1, speaks: 3, leaving: false },
@@ -145,32 +145,10 @@ describe.each(WAYS)('over %s', (scheme, host) => {
     const listen = async (node: string, { peerKeys }) =>
       targetOf(node, await transportOf(node, host, { peerKeys }).listen())
     const targets = [await listen('n1', leader), await listen('n2', follower)]
-    const ends = []
-    for (const target of targets) {
-      const channel = await dialWithSecret(host, target, SECRET)
-      ends.push(new Promise((onClose) => channel.receive({ onFrame: () => undefined, onClose })))
-    }
-
-    // n3 runs 0.4.0.
-    for (
-      const until = Date.now() + 1_200;
-      Date.now() < until;
-      await new Promise((resolve) => setTimeout(resolve, 100))
-    )
-      expect(await write(3)).toMatchObject({ format: 1, secret: SECRET })
-    await expect.poll(() => write(2)).toMatchObject({ format: 3, keys: [{}, {}] })
+    for (const target of targets)
+      await expect(dialWithSecret(host, target, SECRET)).rejects.toThrow()
+    expect(await write(2)).toMatchObject({ format: 3 })
     expect(records.get('holdfast').text).not.toContain(SECRET)
-    for (const target of targets)
-      await expect(dialWithSecret(host, target, SECRET)).rejects.toThrow()
-    await Promise.all(ends)
-
-    records.set('holdfast', backup)
-    await follower.answer(asMember('n2'))
-    for (const target of targets)
-      await expect(dialWithSecret(host, target, SECRET)).rejects.toThrow()
-    expect(await write(2)).not.toHaveProperty('secret')
-    const { peerKeys } = follower
-    expect((await transportOf('n2', host, { peerKeys }).dial(targets[0])).remote.node).toBe('n1')
   })
 })
 

@@ -162,28 +162,6 @@ test('a request that is cancelled during its commit leaves nothing', () => {
   expect(listed(cluster)).toEqual([])
 })
 
-test('beside 0.4.0 no lock waits for a disk, and afterwards those of that time last', () => {
-  const cluster = new MachineCluster(undefined, {}, { protocols: { oldest: 2, newest: 3 } }).ready()
-  const upgrade = (name: string): void => {
-    cluster.give(name, { kind: 'leave' })
-    cluster.untilStopped(name)
-    cluster.start(name, { record: cluster.records.get(name) })
-    cluster.run(2_000)
-  }
-  cluster.protocols = undefined
-  for (const name of ['n1', 'n2']) upgrade(name)
-  const holder = program(cluster, 'n2')
-  holder.take({ persistent: true })
-  holder.take({ persistent: true, lock: 2, ...named('left') })
-  holder.ask({ kind: 'unlock', lock: 2, orphan: true })
-  expect(cluster.machine('n2').reservationCount).toBe(0)
-  upgrade('n3')
-  cluster.runUntil(() => cluster.machine('n2').reservationCount === 2, 5_000)
-  expect(listed(cluster)).toHaveLength(2)
-  kill(cluster)
-  expect(listed(cluster)).toMatchObject([{ orphan: true }, { orphan: true }])
-})
-
 test('the orphan of a program on libdlm ends with its node', () => {
   const { cluster, holder } = held({}, 'lvmlockd (libdlm)')
   holder.close()

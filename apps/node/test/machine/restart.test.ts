@@ -235,6 +235,8 @@ function upgraded(prepare: (cluster: MachineCluster) => void = () => undefined) 
   stop(cluster)
   holder.isFrozen = true
   cluster.protocols = undefined
+  const { reservations: _, ...withoutLog } = Object(cluster.records.get('n1'))
+  cluster.records.set('n1', withoutLog)
   startAgain(cluster)
   return { cluster, holder }
 }

@@ -6,7 +6,7 @@ import { expect, test, vi } from 'vitest'
 import { each, fields, show } from '../../src/rights/redactor.ts'
 import { billing, ops, startThree, user } from './teams.ts'
 
-const NIGHTLY = { atLeastMs: 600_000, returnEarly: true }
+const NIGHTLY = { atLeastMs: 600_000 }
 const users = [
   ops,
   billing,

@@ -18,7 +18,7 @@ const [TICKETS, MARKERS] = [22_500, 2_500]
 const ALL = TICKETS + MARKERS
 const http = { port: 0 }
 const LONG = { withinMs: 3_600_000 }
-const NIGHTLY = { atLeastMs: 3_600_000, returnEarly: true }
+const NIGHTLY = { atLeastMs: 3_600_000 }
 
 async function inBatches(all, step) {
   const results = []

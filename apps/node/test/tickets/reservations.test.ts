@@ -7,7 +7,7 @@ import { runOnce } from '@holdfast/client/recipes'
 import { expect, onTestFinished, test } from 'vitest'
 import { createNode, embed } from '../../src/index.ts'
 
-const NIGHTLY = { atLeastMs: 600_000, returnEarly: true }
+const NIGHTLY = { atLeastMs: 600_000 }
 const LONG = { withinMs: 3_600_000 }
 
 function plainStore() {
@@ -93,7 +93,7 @@ test('no job starts before the store has its marker, and a call that gives up le
   const { space } = await start(store)
   const { promise, resolve } = Promise.withResolvers()
   store.gate = promise
-  const options = { atLeastMs: 600_000, returnEarly: true }
+  const options = { atLeastMs: 600_000 }
   const run = runOnce(space, 'job', expect.unreachable, { ...options, timeoutMs: 200 })
   await expect(run).rejects.toThrow(LockTimeoutError)
   resolve()
@@ -149,7 +149,7 @@ test('while the store is away, limits end each call, and cost neither lock nor t
     store.gate = back.promise
     done.abort()
   }
-  await runOnce(space, 'job', job, { atLeastMs: 600_000, leaveMark: true, signal: done.signal })
+  await runOnce(space, 'job', job, { atLeastMs: 600_000, signal: done.signal })
   for (const call of [
     (limit) => handOver(lock, { ...LONG, ...limit }),
     (limit) => redeem(space, ticket, limit),

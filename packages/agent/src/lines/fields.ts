@@ -142,8 +142,6 @@ export const FORMS: ReadonlyMap<unknown, Form> = new Map(
       atLeastMs: count,
       dueAt: count,
       takeOver: flag,
-      leaveMark: flag,
-      returnEarly: flag,
     }),
     leader: form(['call'], { ...recipe, nameHex: hex, known: offset }),
     holders: form(['call'], { ...recipe, nameHex: hex }),

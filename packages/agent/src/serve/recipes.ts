@@ -54,9 +54,7 @@ export const RECIPES: Readonly<Record<RecipeKind, Recipe>> = {
     return UNLOCKED
   },
 
-  async 'run-once'({ lockspace, name, params, signal, lend }) {
-    // Clients of 0.4.0 send these two with every call.
-    const { leaveMark: _, returnEarly: __, ...options } = params
+  async 'run-once'({ lockspace, name, params: options, signal, lend }) {
     const job = async (lock: Lock): Promise<void> => {
       const end = await lend([lock])
       if (end !== 'done') throw end === 'unused' ? NOT_BEGUN : JOB_FAILED

@@ -187,7 +187,7 @@ class Block:
             if held._is_async:
                 connection.waiting_tasks[held] = running_loop()
             holds = waiter.enter() if waiter else ""
-            body = request + connection.scoped + holds + self._wait_json(left)
+            body = request + ',"scoped":true' + holds + self._wait_json(left)
             call = guarded(connection.guard, held._request, connection, body)
             if waiter:
                 yield from waiter.refuse_own_lock(call, until)

@@ -205,7 +205,6 @@ class Connection:
         "next_number",
         "owners",
         "pid",
-        "scoped",
         "suspended",
         "waiters",
         "waiting_tasks",
@@ -229,7 +228,6 @@ class Connection:
         self.waiters: dict[weakref.ref[Any], None] = {}
         self.is_greeted = False
         #: The field with which the agent keeps a revoked lock until its unlock, if it knows that.
-        self.scoped = ""
         #: The agent's `hello`, or `end`.
         self.greeting = Answer()
         #: Why the connection has ended, as a line `closed`.
@@ -576,12 +574,10 @@ class Connection:
 
     def _greet(self, hello: Fields) -> None:
         revision = hello.get("revision", 1)
-        if revision < 3:
-            step = "upgrade all nodes, programs and agents to 0.4.0 first"
-            release = f"0.{revision + 1}.0"
-            self.close("refused", f"the agent runs Holdfast {release}, which is too old: {step}")
+        if revision < 4:
+            why = "the agent runs Holdfast 0.4.0 or earlier, which is too old"
+            self.close("refused", f"{why}: upgrade all nodes, programs and agents to 0.5.0 first")
             return
-        self.scoped = ',"scoped":true' if revision >= 4 else ""
         if self._watch and revision >= 5:
             self._send(json.dumps(self._watch), self._urgent)
         self.is_greeted = True

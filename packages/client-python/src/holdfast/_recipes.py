@@ -75,15 +75,12 @@ class Run(Queued):
         at_least: float | None,
         due_at: float | None,
         take_over: bool,
-        *always_on: bool | None,
     ) -> None:
         super().__init__(name, without_defaults(space), timeout)
         if [every, tick, at_least].count(None) != 2:
             raise TypeError("a job needs exactly one of `every`, `tick` and `at_least`")
         if tick is not None and due_at is not None:
             raise TypeError("`due_at` does not go with `tick`: leave it out")
-        if any(flag is not None and (at_least is None or not flag) for flag in always_on):
-            raise TypeError("`leave_mark` and `return_early` are always on: leave them out")
         fields: dict[str, object] = {"takeOver": take_over}
         if every is not None:
             seconds = every.total_seconds() if isinstance(every, timedelta) else every
@@ -152,8 +149,6 @@ def run_once(
     at_least: float | None = None,
     due_at: float | None = None,
     take_over: bool = False,
-    leave_mark: bool | None = None,
-    return_early: bool | None = None,
     space: str | bytes = "default",
     timeout: float | None = None,
 ) -> bool:
@@ -165,7 +160,7 @@ def run_once(
     and logged, while an earlier run is still at work. Any other call waits for its turn.
     With `take_over`, a job that is done but has no marker raises `LockError`: it may run again.
     """
-    terms = (every, tick, at_least, due_at, take_over, leave_mark, return_early)
+    terms = (every, tick, at_least, due_at, take_over)
     held = None
     try:
         with Results() as results, Run(name, space, timeout, *terms) as held, _within(held):
@@ -186,13 +181,11 @@ async def run_once_async(
     at_least: float | None = None,
     due_at: float | None = None,
     take_over: bool = False,
-    leave_mark: bool | None = None,
-    return_early: bool | None = None,
     space: str | bytes = "default",
     timeout: float | None = None,
 ) -> bool:
     """As `run_once`, for a job that is awaited."""
-    terms = (every, tick, at_least, due_at, take_over, leave_mark, return_early)
+    terms = (every, tick, at_least, due_at, take_over)
     held = None
     try:
         with Results() as results:

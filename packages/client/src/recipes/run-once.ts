@@ -49,10 +49,6 @@ export interface RunOnceOptions {
    * job is not repeated.
    */
   readonly takeOver?: boolean
-  /** @deprecated Every run leaves a marker. Only true is accepted, beside `atLeastMs`. */
-  readonly leaveMark?: boolean
-  /** @deprecated Every call ends with its job. Only true is accepted, beside `atLeastMs`. */
-  readonly returnEarly?: boolean
   /** Ends the call while it waits for the job. */
   readonly signal?: AbortSignal
   /**
@@ -72,7 +68,6 @@ export interface RunOnceOptions {
 const isTick = worded<Tick>('a valid Date, a number or a text that is not empty', (tick) =>
   typeof tick === 'string' ? tick !== '' : Number.isFinite(types.isDate(tick) ? +tick : tick),
 )
-const isAlwaysOn = worded<boolean>('true or left out: it is always on', (flag) => flag === true)
 
 const isRunOnceOptions = isShape<RunOnceOptions>(
   {},
@@ -82,16 +77,14 @@ const isRunOnceOptions = isShape<RunOnceOptions>(
     atLeastMs: option.millis,
     dueAt: option.millis,
     takeOver: option.flag,
-    leaveMark: isAlwaysOn,
-    returnEarly: isAlwaysOn,
     ...holdChecks,
   },
 )
 
 /** For each option that names a run, those that it has no use for. */
 const CONFLICTS = {
-  everyMs: ['tick', 'atLeastMs', 'leaveMark', 'returnEarly'],
-  tick: ['atLeastMs', 'dueAt', 'leaveMark', 'returnEarly'],
+  everyMs: ['tick', 'atLeastMs'],
+  tick: ['atLeastMs', 'dueAt'],
   atLeastMs: [],
 } as const
 

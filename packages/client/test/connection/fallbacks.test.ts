@@ -9,7 +9,7 @@ import { handOver, redeem } from '../../src/hand-over/hand-over.ts'
 import { runOnce } from '../../src/recipes/run-once.ts'
 import { TestNode } from '../../src/testing/test-node.ts'
 
-const NIGHTLY = { atLeastMs: 600_000, returnEarly: true }
+const NIGHTLY = { atLeastMs: 600_000 }
 let warnings: string[]
 
 beforeEach(() => {

@@ -68,8 +68,7 @@ test('maxHoldMs does not shorten atLeastMs after a job that has ended', async ()
 
 test.each(['2024-01-01', '2300-01-01'])('runOnce follows a date faked to %s', async (date) => {
   vi.setSystemTime(date)
-  const run = (name, dueAt) =>
-    runOnce(space(), name, { atLeastMs: 60_000, returnEarly: true, dueAt }, vi.fn())
+  const run = (name, dueAt) => runOnce(space(), name, { atLeastMs: 60_000, dueAt }, vi.fn())
   expect(await run('faked', Date.now())).toBe(true)
   expect(await run('real', vi.getRealSystemTime())).toBe(true)
   await expect(run('late', Date.now() - 31_000)).rejects.toThrow('too late')

@@ -240,10 +240,8 @@ test.each([
   [{}, 'give everyMs or tick'],
   [{ everyMs: DAY, tick: 'a' }, 'tick does not go with everyMs'],
   [{ everyMs: DAY, atLeastMs: 0 }, 'atLeastMs does not go with everyMs'],
-  [{ everyMs: DAY, returnEarly: true }, 'returnEarly does not go with everyMs'],
   [{ tick: 'a', dueAt: 0 }, 'dueAt does not go with tick'],
-  [{ atLeastMs: 1, leaveMark: false }, 'always on'],
-  [{ atLeastMs: 1, returnEarly: false }, 'always on'],
+  [{ atLeastMs: 1, returnEarly: true }, 'returnEarly'],
   ...[0, 0.5, Infinity, '1d'].map((everyMs) => [{ everyMs }, 'whole number']),
   ...['', Number.NaN, new Date(Number.NaN), {}].map((tick) => [{ tick }, 'a valid Date']),
 ])('%o is refused', async (options, why) => {

@@ -23,7 +23,7 @@ async function setUp() {
 test('a marker is a reservation, without a warning', async () => {
   using warn = vi.spyOn(process, 'emitWarning')
   const { space } = await setUp()
-  const options = { atLeastMs: 600_000, returnEarly: true }
+  const options = { atLeastMs: 600_000 }
   expect(await other.runOnce(space, 'job', () => undefined, options)).toBe(true)
   expect(await one.runOnce(space, 'job', () => undefined, options)).toBe(false)
   expect(warn).not.toHaveBeenCalled()

@@ -44,7 +44,6 @@ export interface QueryFilter {
   readonly search?: string
   readonly details: boolean
   readonly inTheWayOf?: HypotheticalRequest
-  /** A master of 0.4.0 ignores it. */
   readonly first?: number
 }
 
@@ -105,8 +104,6 @@ export type QueryMessage =
       /** The scan to continue. Absent: start at the first lock. */
       readonly scan?: number
       readonly limit: number
-      /** Without it, a master of 0.4.0 leaves out `handedOver` and `ofSession`. */
-      readonly marks?: boolean
     }
   | {
       readonly kind: 'query-told'
@@ -208,10 +205,7 @@ const isLockInfo = hasShape<LockInfo>(
 const isLimit: Check<number> = (value) => value !== 0 && isUint(pageLocksMax)(value)
 
 const isMessage = isOpenUnion<QueryMessage>({
-  'query-ask': [
-    { ask: number, filter: isFilter, limit: isLimit },
-    { scan: number, marks: isFlag },
-  ],
+  'query-ask': [{ ask: number, filter: isFilter, limit: isLimit }, { scan: number }],
   'query-told': [
     { ask: number, locks: isListOf(isLockInfo, pageLocksMax) },
     { scan: number, gone: isFlag, partial: isFlag },

@@ -123,7 +123,6 @@ export class QueryRequester {
       filter: wanted.filter,
       ...(scan === 0 ? {} : { scan }),
       limit: wanted.limit - locks.length,
-      marks: true,
     })
   }
 

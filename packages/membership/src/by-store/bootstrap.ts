@@ -36,7 +36,7 @@ import {
 import { withTiming } from '../rules/agreed-timing.ts'
 import { leapAfter } from '../rules/era.ts'
 import { dataOf } from '../rules/member-data.ts'
-import { hasSessionTimeout, protocolFor, protocolsOf } from '../rules/protocol.ts'
+import { hasSessionTimeout, protocolsOf } from '../rules/protocol.ts'
 import { weightOf } from '../rules/state.ts'
 import { allHarmlessAt, isOutdated, predecessorsOverAt } from './dead-processes.ts'
 import { lostWritesOverAt } from './failover.ts'
@@ -154,8 +154,10 @@ export function isVacant({ members, ghosts }: View): boolean {
   return members.length + ghosts.length === 0
 }
 
-function ownSlot({ options, self }: StoreState, view: View): ViewMember | undefined {
-  return options.store?.exclusiveName === true ? memberOf(view, self.node) : undefined
+/** A slot keeps the rest of its view, so there is none in a version that this process does not speak. */
+function ownSlot(state: StoreState, view: View): ViewMember | undefined {
+  if (view.protocol < protocolsOf(state).oldest) return undefined
+  return state.options.store?.exclusiveName === true ? memberOf(view, state.self.node) : undefined
 }
 
 /** The view that this process writes at `entryAt`. */
@@ -217,7 +219,7 @@ function soleMemberView(state: StoreState, base: View, next: View, restMs: Milli
   const view = withStoreParameters(state, base, {
     ...timed,
     members: [self],
-    protocol: protocolFor(timed, self.speaks),
+    protocol: self.speaks,
     // Even ghosts that have stopped are listed, for the external fence and for the layer above.
     ghosts: [...evicted, ...carried].slice(0, GHOSTS_MAX / 2).sort(byNode),
     names: known === undefined ? [...base.names, { node, id }].sort(byNode) : base.names,

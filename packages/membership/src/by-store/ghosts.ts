@@ -30,7 +30,7 @@
  *    And it cut its ceiling to that view's short outage time then.
  *
  * `shortMs` is the longest short outage time of the earlier views, so the setting may change at any time. It is
- * absent if a member of 0.4.0, which has no such rule, was in one of them. Nor does the proof cover views that a
+ * absent if one of them was stored before 0.5.0, which brought this rule. Nor does the proof cover views that a
  * failover has lost, so an unconfirmed ghost gets the slow wait.
  */
 import type { Instant } from '@holdfast/primitives'

@@ -23,7 +23,6 @@ import { isMember, type ProcessId, type View } from '../model/view.ts'
 import { longestLeaseMs, waitOutMs } from '../rules/agreed-timing.ts'
 import { grantLease } from '../rules/heartbeat.ts'
 import { finalLeavers } from '../rules/proposal-batching.ts'
-import { isUpgraded } from '../rules/protocol.ts'
 import { isSelfMember, send } from '../rules/state.ts'
 import { type StoreState, storeParametersOf } from './store-state.ts'
 /** The outage time of a view. It always outlasts a lease, on which the member's clients may still rely. */
@@ -41,12 +40,8 @@ export function shortOutageOf(view: View): Millis {
   return Math.max(storeParametersOf(view).aloneMs, 2 * longestLeaseMs(view), ...timeouts)
 }
 
-/**
- * When the short outage time ends. Neither this member's lease nor an extended session lease may outlast it. Beside
- * 0.4.0 it would cost locks for nothing, because nobody may rely on it.
- */
+/** When the short outage time ends. Neither this member's lease nor an extended session lease may outlast it. */
 export function shortLimit({ outage }: StoreState, view: View): Instant {
-  if (!isUpgraded(view)) return Number.POSITIVE_INFINITY
   const { allGrantedAt, writtenAt = allGrantedAt } = outage
   return Math.max(writtenAt, allGrantedAt) + shortOutageOf(view)
 }
@@ -95,7 +90,7 @@ function noteGrant(state: StoreState, view: View, from: ProcessId, sentAt: Insta
  * active, which is after this installation.
  */
 export function shortenOutage(state: StoreState, view: View): void {
-  const shortMs = isUpgraded(view) ? shortOutageOf(view) : Number.POSITIVE_INFINITY
+  const shortMs = shortOutageOf(view)
   state.outage.grantedAt.clear()
   setCeiling(state, Math.min(state.outage.ceiling, state.now + Math.min(outageOf(view), shortMs)))
 }

@@ -8,7 +8,7 @@ import { type Ghost, isMember, type View, type ViewMember } from '../model/view.
 import { membersToEvict } from '../rules/evidence.ts'
 import { type Change, nextView } from '../rules/next-view.ts'
 import { finalLeavers } from '../rules/proposal-batching.ts'
-import { isUpgraded } from '../rules/protocol.ts'
+import { isLegacyProtocol } from '../rules/protocol.ts'
 import { isLeader } from '../rules/state.ts'
 import { keepsHalf } from './ghosts.ts'
 import { suspectsMajority } from './leader-choice.ts'
@@ -86,7 +86,7 @@ export function withStoreParameters(state: StoreState, base: View, next: View): 
   const longestMs = Math.max(carried.longestMs, outageOf(base))
   const needed = new Set([...base.members, ...next.members, ...next.ghosts].map(({ node }) => node))
   const names = next.names.filter(({ node }) => needed.has(node))
-  const short = isUpgraded(base) &&
+  const short = !isLegacyProtocol(base) &&
     carried.shortMs !== undefined && { shortMs: Math.max(carried.shortMs, shortOutageOf(base)) }
   const store = { ...nextTiming(state, base), widest, longestMs, ...short }
   return onTimeline({ ...next, names, store }, storeParametersOf(base).timeline)

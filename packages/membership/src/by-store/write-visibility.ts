@@ -29,6 +29,7 @@ import type { MembershipMessage, MessageBody, MessageOf } from '../model/message
 import { type SharedRecord, serialOf } from '../model/shared-record.ts'
 import { keepaliveMs } from '../model/store-timing.ts'
 import { memberOf, type ProcessId, type View } from '../model/view.ts'
+import { isTooOld } from '../rules/protocol.ts'
 import { halt, isLeader, isSelfMember, send, toMessage } from '../rules/state.ts'
 import { areMostBehind, hasOwnStore, hasStore, successionOrder } from './leader-choice.ts'
 import { mayOverwrite } from './rival-record.ts'
@@ -66,8 +67,9 @@ export function noteVisibility(
   const serial = serialOf(record)
   visibility.seesWrites ||=
     before?.view.clusterId === record.view.clusterId && before.stamp !== record.stamp
-  // A writer without sequence numbers answers no probe, so no message would show that it lives.
-  if (serial === undefined && visibility.seesWrites) halt(state, olderPeer('a member'))
+  // An older member has no key, so no message would show that it lives.
+  if (visibility.seesWrites && record.view.members.some((one) => isTooOld(state, one)))
+    halt(state, olderPeer('a member'))
   visibility.isProven ||= serial !== undefined && serial >= (visibility.awaited?.serial ?? Infinity)
 }
 

@@ -17,7 +17,6 @@ import {
 } from '../model/view.ts'
 import { eraNow } from '../rules/era.ts'
 import { dataOf } from '../rules/member-data.ts'
-import { protocolFor } from '../rules/protocol.ts'
 import { newestAccepted } from './paxos/proposer.ts'
 import { successorOf } from './substitutes.ts'
 import type { Reply, VoterState } from './voter-state.ts'
@@ -113,7 +112,7 @@ function bootstrapView(state: VoterState, latest: ReadonlyMap<NodeName, Reply>):
     voters,
     ...(votersMax === undefined ? {} : { votersMax }),
     ...(tieBreaker === undefined ? {} : { tieBreaker }),
-    protocol: protocolFor({ timing }, Math.min(...members.map(({ speaks }) => speaks))),
+    protocol: Math.min(...members.map(({ speaks }) => speaks)),
     timing,
     ghosts: [],
     names,

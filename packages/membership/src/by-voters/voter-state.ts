@@ -75,7 +75,7 @@ export interface VoterState extends State {
 export function bootstrapFingerprint(options: MembershipOptions): string {
   const voters = options.genesis.map(({ node, votes }) => `${node}:${votes}`).sort()
   const { cluster, tieBreaker, votersMax = VOTERS_DEFAULT } = options
-  // As in 0.4.0, which an initial voter may run. All adopt the timing of the proposed first view.
+  // As in 0.5.0, which an initial voter may run. All adopt the timing of the proposed first view.
   const timing = timingText(withLegacyRho(options.timing ?? TIMING_DEFAULT))
   const text = String([cluster, tieBreaker, votersMax, timing, ...voters])
   return `${fnv1a(text).toString(16)}-${fnv1a(`2 ${text}`).toString(16)}`

@@ -70,7 +70,7 @@ export interface StoreTerms extends StoreTiming {
   readonly widest: number
   /** The longest outage time of an earlier view; 0 when the writer has waited that long already. */
   readonly longestMs: Millis
-  /** The longest outage time of an earlier view while a member was silent. Absent if one had a member of 0.4.0. */
+  /** The longest outage time of an earlier view while a member was silent. Absent if one predates 0.5.0. */
   readonly shortMs?: Millis
   /** The store's timeline on which the view was decided. Absent when the store or a member tracks none. */
   readonly timeline?: string

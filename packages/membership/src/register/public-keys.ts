@@ -67,13 +67,13 @@ function occupied(name: string): Error {
   return new Error(`the store has something else under the name ${name}: remove it`)
 }
 
-/** Adds the key of a command to `CLUSTER.keys`, or removes it. Returns the other entries. The caller sets a timeout. */
+/** Adds the key of a command to `CLUSTER.keys`, or removes it. The caller sets a timeout. */
 export function* listKey(
   cluster: string,
   own: Entry,
   isListed: boolean,
   newStamp: () => string,
-): Steps<readonly Entry[]> {
+): Steps<void> {
   const name = `${cluster}.keys`
   for (;;) {
     const stored = yield* call('read', name)
@@ -81,10 +81,10 @@ export function* listKey(
     if (stored !== undefined && !isApplicants(applicants)) throw occupied(name)
     const all = entriesIn(applicants)
     const others = all.filter(({ key }) => key !== own.key)
-    if (others.length < all.length === isListed) return others
+    if (others.length < all.length === isListed) return
     const keys = isListed ? [own, ...others].slice(0, MEMBERS_MAX) : others
     const next = { stamp: newStamp(), text: toAsciiJson({ format: 1, keys }) }
-    if (yield* call('swap', name, stored?.stamp, next)) return others
+    if (yield* call('swap', name, stored?.stamp, next)) return
   }
 }
 
@@ -153,7 +153,7 @@ export class PublicKeys {
     )
   }
 
-  /** The entries for a record with these members. One of 0.4.0 has none. */
+  /** The entries for a record with these members. */
   of(members: readonly ProcessId[]): readonly Entry[] {
     return members.flatMap(({ incarnation }) => this.#known.get(incarnation) ?? [])
   }

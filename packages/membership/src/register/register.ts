@@ -2,7 +2,7 @@
  * Answers the state machine's requests: reads and swaps the record, and adds what this host knows about it and
  * about its members' deaths. One register serves all incarnations of a process. It does no I/O itself (`io.ts`).
  */
-import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import type { NodeName } from '@holdfast/primitives'
 import { isVacant } from '../by-store/bootstrap.ts'
 import type { Nearby, RegisterAnswer } from '../model/inputs.ts'
 import { isDeath, isJournal, type JournalEntry, type JournalScope } from '../model/journal.ts'
@@ -16,7 +16,6 @@ import { call, type Host, type Steps, type StoredText } from './io.ts'
 import { PidFiles } from './pid-files.ts'
 import { PodSockets } from './pod-sockets.ts'
 import { entriesIn, evictedIn, PublicKeys } from './public-keys.ts'
-import { Secrets } from './secrets.ts'
 import { isRolledBack } from './sighting.ts'
 import { StoredJournal } from './stored-journal.ts'
 import { StoredTable } from './stored-table.ts'
@@ -25,15 +24,11 @@ import { TimelineGuard } from './timeline-guard.ts'
 /** How many of its ended incarnations a process remembers. */
 const ENDED_MAX = 8
 
-/** The last member of 0.4.0 needs its connections for a moment longer, to learn that it has left. */
-const SECRET_LINGERS_MS: Millis = 1_000
-
 type Found = Omit<Extract<RegisterAnswer, { readonly outcome: 'found' }>, 'kind' | 'request'>
 
 /** What the register adds to a record for the authentication of peers. */
 interface Credentials {
   readonly keys?: unknown
-  readonly secret?: unknown
   readonly evicted?: unknown
 }
 
@@ -41,7 +36,6 @@ interface Credentials {
 export class RegisterCore {
   readonly #cluster: string
   readonly #host: Host
-  readonly #secrets = new Secrets()
   readonly #keys: PublicKeys
   readonly #pidFiles: PidFiles
   readonly #pod: PodSockets
@@ -59,8 +53,6 @@ export class RegisterCore {
   #isOnLoopback = false
   /** The view of this member, or else that of the last record. */
   #view: View | undefined
-  /** Since when the writes of this process have had a key for each member. */
-  #keyedSince: Instant | undefined
   #lacksKeys = false
   #refusal: RegisterAnswer['refusal']
 
@@ -80,14 +72,9 @@ export class RegisterCore {
     return this.#isMember
   }
 
-  /** True for a member whose last record lacked some member's key, as after a write of 0.4.0. */
+  /** True for a member whose last record lacked some member's key, as after a join by the peer token. */
   get lacksKeys(): boolean {
     return this.#isMember && this.#lacksKeys
-  }
-
-  /** The shared secret, while the cluster keeps it for members of 0.4.0. */
-  secret(): string | undefined {
-    return this.#secrets.of()
   }
 
   hasKey(key: string): boolean {
@@ -135,7 +122,6 @@ export class RegisterCore {
     const { by, seat, known, swap, table } = request
     if (table !== undefined) return this.#executeOnTable(request, table)
     this.#isMember = seat !== undefined
-    if (seat !== undefined) this.#secrets.clusterId = seat.clusterId
     this.#view = known?.view ?? this.#view
     if (known !== undefined) this.#former.note(known, swap?.next)
     this.#keys.notePlaces(known?.view.members ?? [])
@@ -236,25 +222,15 @@ export class RegisterCore {
     return swap.next
   }
 
-  /** 0.4.0 cannot join without the secret, so format 3 makes it stop with a reason. */
   #credentialsFor(view: View): Credentials & { readonly format?: 3 } {
-    if (isVacant(view)) return {}
-    const keys = this.#keys.of(view.members)
-    const now = this.#host.now()
-    this.#keyedSince = keys.length < view.members.length ? undefined : (this.#keyedSince ?? now)
-    const isNeeded = now < (this.#keyedSince ?? now) + SECRET_LINGERS_MS
-    const secret = isNeeded ? this.#secrets.of(view.clusterId) : undefined
-    return secret === undefined ? { format: 3, keys } : { secret, keys }
+    return isVacant(view) ? {} : { format: 3, keys: this.#keys.of(view.members) }
   }
 
   #noteCredentials(view: View, credentials: Credentials): void {
     this.#keys.note(credentials)
     this.#keys.notePlaces([...evictedIn(credentials), ...view.members])
     this.#lacksKeys = entriesIn(credentials).length < view.members.length
-    this.#secrets.note(view.clusterId, credentials.secret)
-    if (this.#isMember) return
-    this.#secrets.clusterId = view.clusterId
-    this.#view = view
+    if (!this.#isMember) this.#view = view
   }
 
   *#readCredentials(): Steps<Credentials | undefined> {
@@ -267,14 +243,16 @@ export class RegisterCore {
 
   /** Invalid JSON yields an empty record, which the state machine refuses. */
   #decode(stored: StoredText | undefined): Found {
-    const parsed: Credentials & { readonly place?: unknown } = parseObject(stored?.text)
-    const { secret, keys, evicted, place = this.#host.place(), ...content } = parsed
+    const parsed: Credentials & { readonly place?: unknown; readonly secret?: unknown } =
+      parseObject(stored?.text)
+    // A record from before 0.5.0 has a secret, which must go no further.
+    const { secret: _, keys, evicted, place = this.#host.place(), ...content } = parsed
     this.#journalStamp = isJournal(parsed) ? stored?.stamp : undefined
     if (stored === undefined || this.#journalStamp !== undefined)
       return { outcome: 'found', record: undefined }
     const record = { ...content, stamp: stored.stamp }
     const view = validRecord(record)?.view
-    if (view !== undefined) this.#noteCredentials(view, { secret, keys, evicted })
+    if (view !== undefined) this.#noteCredentials(view, { keys, evicted })
     return { outcome: 'found', record, ...(place !== this.#host.place() && { isForeign: true }) }
   }
 

@@ -25,7 +25,7 @@ export function onLeave(state: State, permanent: boolean): void {
  *
  * Invariant: while this process may continue in a handover, no view after the one in which it began is active. Any such
  * view might give away work that the caller is still finishing. So the process does not acknowledge them, and the barrier
- * of `activation.ts` waits. A leader of 0.4.0 evicts it for that, and then waits for its lease as for any ghost's.
+ * of `activation.ts` waits.
  */
 export function onHandOver(state: State, withinMs: Millis): void {
   if (state.life.handover !== undefined || state.life.hasSentFinalLeave) return

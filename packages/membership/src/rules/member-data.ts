@@ -2,8 +2,7 @@
  * The data that a member publishes about itself. It is part of the view, so all members agree on it.
  *
  * A member puts its data into each heartbeat until its view has that data, and the leader copies it into the next view.
- * A heartbeat counts only in its own epoch, so a delayed one never brings back data that a view has replaced. A leader
- * of 0.4.0 ignores such heartbeats, and keeps the data that the view has.
+ * A heartbeat counts only in its own epoch, so a delayed one never brings back data that a view has replaced.
  */
 import { isData } from '../model/check-view.ts'
 import { memberOf, type View, type ViewMember } from '../model/view.ts'

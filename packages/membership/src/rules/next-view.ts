@@ -25,7 +25,7 @@ import { yieldsToRecovery } from './back-off.ts'
 import { foundedAfter } from './era.ts'
 import { dataOf, withNewData } from './member-data.ts'
 import { bringsNotes, isTimeForNotes, notesAfter } from './notes.ts'
-import { hasSessionTimeout, inNextProtocol, isUpgraded } from './protocol.ts'
+import { hasSessionTimeout, inNextProtocol, isLegacyProtocol } from './protocol.ts'
 import type { State } from './state.ts'
 import type { PendingJoin } from './state-parts.ts'
 
@@ -92,7 +92,7 @@ function addChanges(base: View, view: View, reasons: string[]): void {
 
 function withFormerVoters(base: View, next: View): View {
   const { epoch, voters, tieBreaker, formerVoters = [] } = base
-  const isChange = isUpgraded(base) && !isSameElectorate(base, next)
+  const isChange = !isLegacyProtocol(base) && !isSameElectorate(base, next)
   const changed = isChange ? [{ epoch, voters, ...(tieBreaker && { tieBreaker }) }] : []
   const all = [...changed, ...formerVoters]
     .slice(0, FORMER_VOTERS_MAX)

@@ -17,21 +17,12 @@ import { halt, type State } from './state.ts'
  * New fields and new kinds of messages need no new version if older releases may ignore them. A new version
  * is needed where an older release would do harm by ignoring them.
  */
-const PROTOCOLS: Protocols = { oldest: 2, newest: 4 }
+const PROTOCOLS: Protocols = { oldest: 4, newest: 4 }
 
-/** True when no process of 0.4.0 is a member, or can become one. */
-export function isUpgraded({ protocol }: Pick<View, 'protocol'>): boolean {
-  return protocol >= 4
+/** True for a stored view from before 0.5.0. Its cluster had no voters' log, backed locks or short outage time. */
+export function isLegacyProtocol({ protocol }: Pick<View, 'protocol'>): boolean {
+  return protocol < 4
 }
-
-/**
- * This version adds only the session timeout. It is the exception: a view names it only while a lease may rest on a
- * timeout, as a leader of 0.4.0 does.
- */
-const SESSION_TIMEOUT_PROTOCOL = 3
-
-/** What 0.4.0 speaks. No process works with a peer that speaks less. */
-const SPEAKS_MIN = 3
 
 export function protocolsOf(state: State): Protocols {
   return state.options.protocols ?? PROTOCOLS
@@ -42,12 +33,7 @@ export function hasSessionTimeout({ timing, former }: Pick<View, 'timing' | 'for
 }
 
 export function isTooOld(state: State, { speaks }: { readonly speaks: number }): boolean {
-  const { oldest, newest } = protocolsOf(state)
-  return speaks < Math.max(oldest, Math.min(SPEAKS_MIN, newest))
-}
-
-export function tooOldReason(node: NodeName): string {
-  return olderPeer(node)
+  return speaks < protocolsOf(state).oldest
 }
 
 /** Stored views may list older members, which are dead. A message shows that one lives. */
@@ -55,12 +41,7 @@ export function haltBesideOlder(state: State, from: ProcessId): void {
   const { view } = state.memory
   const member = memberOf(view, from.node)
   if (member?.incarnation === from.incarnation && isTooOld(state, member))
-    halt(state, tooOldReason(from.node))
-}
-
-/** The version of a view whose members all speak `shared`. */
-export function protocolFor(view: Pick<View, 'timing' | 'former'>, shared: number): number {
-  return shared === SESSION_TIMEOUT_PROTOCOL && !hasSessionTimeout(view) ? shared - 1 : shared
+    halt(state, olderPeer(from.node))
 }
 
 /** These may come back with an earlier release. */
@@ -72,14 +53,13 @@ function absentVoters({ members, voters, names }: View): readonly NodeName[] {
 }
 
 function sharedProtocol(view: View): number {
-  if (view.members.length === 0) return view.protocol
-  const ofAbsent = absentVoters(view).length > 0 ? [SPEAKS_MIN] : []
-  return Math.max(view.protocol, Math.min(...ofAbsent, ...view.members.map(({ speaks }) => speaks)))
+  if (view.members.length === 0 || absentVoters(view).length > 0) return view.protocol
+  return Math.max(view.protocol, Math.min(...view.members.map(({ speaks }) => speaks)))
 }
 
 /** The view with the version that its members should use. Adds a change to the reasons. */
 export function inSharedProtocol(view: View, reasons: string[]): View {
-  const protocol = protocolFor(view, sharedProtocol(view))
+  const protocol = sharedProtocol(view)
   if (protocol === view.protocol) return view
   reasons.push(`protocol ${protocol}`)
   return { ...view, protocol }
@@ -108,7 +88,7 @@ function inSpokenProtocol(state: State, view: View): View {
  * others.
  */
 export function compareProtocol(state: State, view: View): void {
-  const { newest } = protocolsOf(state)
+  const { oldest, newest } = protocolsOf(state)
   const inUse = view.protocol
   if (newest < inUse) {
     halt(
@@ -117,7 +97,15 @@ export function compareProtocol(state: State, view: View): void {
         'install the release that the other nodes run',
     )
   }
-  // Invariant: no older process is a member beside this one, because it would not enforce all that this one promises.
+  if (!isMember(view, state.self)) return
+  // Invariant: all members enforce what this one promises. An older process would not, nor any in an older version.
   const older = view.members.find((member) => isTooOld(state, member))
-  if (older !== undefined && isMember(view, state.self)) halt(state, tooOldReason(older.node))
+  if (older !== undefined) halt(state, olderPeer(older.node))
+  else if (inUse < oldest) {
+    halt(
+      state,
+      `the cluster speaks version ${inUse} of the protocol, and this release only from ${oldest} on: ` +
+        'install the release that the other nodes run, and upgrade or remove each voter that is away',
+    )
+  }
 }

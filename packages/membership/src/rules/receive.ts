@@ -1,5 +1,6 @@
 /** Validates each peer message, records that its sender is alive, and dispatches it. */
 
+import { olderPeer } from '@holdfast/primitives/internal'
 import { MESSAGE_KINDS, parseMessage } from '../model/check-message.ts'
 import type { MembershipMessage } from '../model/messages.ts'
 import { votesOf } from '../model/quorum.ts'
@@ -11,7 +12,7 @@ import { onLeaveRequest } from './departure.ts'
 import { onHeartbeat, onSupport } from './heartbeat.ts'
 import { judgePeers } from './local-health.ts'
 import { onNotes } from './notes.ts'
-import { haltBesideOlder, isTooOld, tooOldReason } from './protocol.ts'
+import { haltBesideOlder, isTooOld } from './protocol.ts'
 import { isLeader, learnAddress, passesRateLimit, type State, send } from './state.ts'
 
 /** Handles a message of a peer. A message that is wrong in any way is reported and ignored. */
@@ -46,11 +47,11 @@ export function onReceived(state: State, from: ProcessId, value: unknown): void 
   if (!state.life.ended) state.agreement.receive(state, from, message)
 }
 
-/** Followers stay silent: a leader of 0.4.0 admits no process that has not heard from all members. */
+/** Only the leader tells a joining process why it is refused. */
 function refusesOlder(state: State, from: ProcessId, message: MembershipMessage): boolean {
   const sender = message.kind === 'promise' ? message.introduction : message
   if (!('speaks' in sender) || !isTooOld(state, sender)) return false
-  const reason = tooOldReason(from.node)
+  const reason = olderPeer(from.node)
   reject(state, from, reason)
   if (message.kind !== 'join' || !isLeader(state)) return true
   learnAddress(state, from.node, message.address)

@@ -96,7 +96,7 @@ function speakerFor(voter: LoneVoter): (body: object) => readonly unknown[] {
       voter.hear(node, { ballot, outstanding: nobody, ...body }, { storageId: `new-${node}` }),
     )
   fromAll({ kind: 'pre-vote-granted' })
-  const introduction = { role: 'member', votes: 1, weight: 1, speaks: 3 }
+  const introduction = { role: 'member', votes: 1, weight: 1, speaks: 4 }
   // The view that the old cluster may have decided last is none that substitutes go on with.
   const accepted = { ballot: { round: 1, node: 'c' }, view: viewOf(6) }
   expect(said(fromAll({ kind: 'promise', introduction, accepted }))).toMatchObject([
@@ -140,14 +140,14 @@ describe('a voter of a cluster that lost its disks', () => {
 })
 
 describe('the founder', () => {
-  const introduction = { role: 'member', votes: 1, weight: 2, speaks: 3 }
+  const introduction = { role: 'member', votes: 1, weight: 2, speaks: 4 }
 
   it('asks everybody again until all have answered, then founds with what they said last', () => {
     const founder = startLoneVoter(undefined, 'a')
     const { ballot } = questionOf(founder)
     const promise = { kind: 'promise', ballot, outstanding: nobody, introduction }
     founder.hear('b', promise)
-    const newer = { ...introduction, speaks: 4 }
+    const newer = { ...introduction, speaks: 5 }
     founder.hear('b', { ...promise, introduction: newer }, { life: 1, address: 'moved' })
     // A node without a disk has no vote.
     founder.hear('c', promise, { storageId: undefined })

@@ -48,7 +48,7 @@ function votersAfter(situation: Situation): string {
   }
   const toMember = (node: string) => {
     const joined = 1 + members.indexOf(node)
-    return { ...seat(node), id: 1, joined, weight: 1, speaks: 3, leaving: marked.includes(node) }
+    return { ...seat(node), id: 1, joined, weight: 1, speaks: 4, leaving: marked.includes(node) }
   }
   const view = viewOf(9, {
     members: [...members].sort().map(toMember),

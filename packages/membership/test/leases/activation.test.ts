@@ -71,7 +71,7 @@ describe('a fence', () => {
       role: 'member',
       votes: 1,
       weight: 1,
-      speaks: 3,
+      speaks: 4,
       unheard: ['b'],
     })
     voter.hear('a', { kind: 'leave', stage: 'goodbye', permanent: false })

@@ -1,17 +1,14 @@
 import { TIMING_DEFAULT, TIMING_FAST } from '@holdfast/membership'
 import { describe, expect, it } from 'vitest'
-import { inSharedProtocol } from '../../src/rules/protocol.ts'
-import { viewOf } from '../world/lone-voter.ts'
 import { StoreWorld, settled } from '../world/store-world.ts'
 import { World } from '../world/world.ts'
 
-const OF_040 = { oldest: 2, newest: 3 }
 const DAEMON = { defaultSessionTimeoutMs: 10_000 }
 
 describe('on voters', () => {
   function running() {
     const world = new World({ seed: 5, genesis: ['a', 'b', 'c'] })
-    for (const node of 'abc') world.start(node, { protocols: OF_040 })
+    for (const node of 'abc') world.start(node)
     world.run(8_000)
     const { ordered, machine } = world.process('a')
     const set = (ms: number) => {
@@ -27,22 +24,17 @@ describe('on voters', () => {
     const { world, machine, set } = running()
     world.crash('c')
     world.run(8_000)
-    expect([set(10_000), machine.view.protocol]).toEqual([undefined, 3])
+    expect([set(10_000), machine.timing.sessionTimeoutMs]).toEqual([undefined, 10_000])
   })
 
-  it('version 3 is in use exactly while a lease may rest on the timeout', () => {
+  it('the view names a former timeout while a lease may rest on it', () => {
     const { world, machine, set } = running()
-    expect(machine.view.protocol).toBe(2)
-    expect([set(10_000), machine.view.protocol]).toEqual([undefined, 3])
+    set(10_000)
     set(0)
     world.run(10_000)
-    expect(machine.view).toMatchObject({ protocol: 3, former: { sessionTimeoutMs: 10_000 } })
+    expect(machine.view).toMatchObject({ former: { sessionTimeoutMs: 10_000 } })
     world.run(3_000)
-    expect([machine.view.protocol, machine.timing]).toStrictEqual([2, TIMING_DEFAULT])
-  })
-
-  it('a rise that an old leader has written is reverted', () => {
-    expect(inSharedProtocol(viewOf(5, { protocol: 3 }), []).protocol).toBe(2)
+    expect([machine.view.former, machine.timing]).toStrictEqual([undefined, TIMING_DEFAULT])
   })
 })
 

@@ -5,10 +5,11 @@ import { describe, expect, it } from 'vitest'
 import { inSharedProtocol } from '../../src/rules/protocol.ts'
 import type { Process } from '../world/host.ts'
 import { createLoneVoter, viewOf } from '../world/lone-voter.ts'
+import { settled } from '../world/store-world.ts'
 import { World } from '../world/world.ts'
 
 const NAMES = ['a', 'b', 'c']
-const OF_030 = { oldest: 2, newest: 2 }
+const OF_040 = { oldest: 2, newest: 3 }
 /** Three releases to come. */
 const OLD = { oldest: 4, newest: 4 }
 const NEW = { oldest: 4, newest: 5 }
@@ -77,20 +78,37 @@ describe('the version of the protocol', () => {
     expect(replace(world, 'c', OLD).ended).toBeUndefined()
   })
 
-  it('stops a node that meets members of 0.3.0, before they admit it', () => {
-    const world = running(OF_030)
+  it('stops a node that meets members of 0.4.0, before they admit it', () => {
+    const world = running(OF_040)
     const process = replace(world, 'c')
-    expect(process.endedReason).toMatch(/^[ab] runs Holdfast 0.3.0 or earlier.* to 0.4.0 first$/)
+    expect(process.endedReason).toMatch(/^[ab] runs Holdfast 0.4.0 or earlier.* to 0.5.0 first$/)
     expect(world.process('a').machine.view.members).toHaveLength(2)
   })
 
-  it('lets no node of 0.3.0 join, and tells it why', () => {
-    const world = running({ oldest: 2, newest: 3 })
-    const { facts } = replace(world, 'c', OF_030)
+  it('lets no node of 0.4.0 join, and tells it why', () => {
+    const world = running()
+    world.crash('c')
+    world.run(5000)
+    const { disk } = world.host('c').sim
+    disk.record = { ...disk.record, view: { ...disk.record.view, protocol: 2 } }
+    const { facts } = world.start('c', { protocols: OF_040 })
+    world.run(5000)
     const refusal = facts.find(({ fact }) => fact.kind === 'refused')
-    expect(refusal.fact.reason).toMatch(/^c runs Holdfast 0.3.0 or earlier/)
+    expect(refusal.fact.reason).toMatch(/^c runs Holdfast 0.4.0 or earlier/)
     expect(world.process('a').machine.view.members).toHaveLength(2)
     expect(['a', 'b'].map((node) => world.mayTakeOver(world.process(node)))).toEqual([true, true])
+  })
+
+  it('stops a node whose cluster still keeps the version of 0.4.0 for an absent voter', () => {
+    const names = [...'abcde']
+    const world = new World({ seed: 5, genesis: names })
+    for (const node of names) world.start(node, { protocols: OF_040 })
+    world.run(8000)
+    world.crash('e')
+    for (const node of 'abcd') replace(world, node, { oldest: 2, newest: 4 })
+    expect(replace(world, 'd').endedReason).toMatch(/only from 4 on: .* each voter that is away$/)
+    world.run(8000)
+    expect(world.mayTakeOver(world.process('a'))).toBe(true)
   })
 
   it.each([[NAMES], [['a', 'b']]])(
@@ -185,4 +203,28 @@ it('the record of another release is read, and its views stay whole', () => {
   machine.handle({ kind: 'tick' }, 0)
   expect(machine.drain().map(({ kind }) => kind)).not.toContain('halted')
   expect(machine.status(0).epoch).toBe(record?.view?.epoch)
+})
+
+describe('on a store with a member of 0.4.0', () => {
+  it('a node stops when it sees that member write', () => {
+    const world = settled('ab', { protocols: OF_040 })
+    world.isCut = (from, to) => from === 'c' || to === 'c'
+    world.start('c')
+    world.run(20_000)
+    expect(world.at('c').outputs).toContainEqual({
+      kind: 'halted',
+      reason: expect.stringMatching(/^a member runs Holdfast 0.4.0 or earlier/),
+    })
+  })
+
+  it.each([false, true])(
+    'a node takes over once all are dead; exclusiveName: %s',
+    (exclusiveName) => {
+      const world = settled('ab', { protocols: OF_040 })
+      for (const node of 'ab') world.crash(node)
+      world.start('a', { store: { exclusiveName } })
+      world.secondsUntil('a')
+      expect(world.record.view).toMatchObject({ protocol: 4, members: [{ node: 'a' }] })
+    },
+  )
 })

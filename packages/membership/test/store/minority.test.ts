@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { type StoreWorld, settled } from '../world/store-world.ts'
 
-const OF_040 = { protocols: { oldest: 2, newest: 3 } }
 const mayAct = (world: StoreWorld, node: string) => world.at(node).machine.mayContinue(world.now)
 
 /** These nodes reach each other, but neither the rest nor the store. */
@@ -68,14 +67,6 @@ describe('a minority takes over within 15 s', () => {
 describe('the long wait stays', () => {
   it('with aloneMs as long as outageMs', () => {
     expect(takeover(settled('abc', { store: { aloneMs: 60_000 } }), 'a', 'bc')).toBeGreaterThan(66)
-  })
-
-  it('while a member runs 0.4.0', () => {
-    const world = settled('b', OF_040)
-    for (const node of 'ac') world.start(node)
-    world.secondsUntil(...'abc')
-    world.run(6_000)
-    expect(takeover(world, 'a', 'bc')).toBeGreaterThan(66)
   })
 
   it('for members that may not know that aloneMs has fallen', () => {

@@ -54,7 +54,7 @@ export function viewOf(epoch: number, change: Partial<View> = {}): View {
   return {
     clusterId: 'x',
     founded: 0,
-    protocol: 2,
+    protocol: 4,
     replaces: [],
     epoch,
     lastActive: epoch - 1,
@@ -66,7 +66,7 @@ export function viewOf(epoch: number, change: Partial<View> = {}): View {
       votes: 1,
       storageId: `disk-${node}`,
       weight: 1,
-      speaks: 3,
+      speaks: 4,
       leaving: false,
     })),
     voters: nodes.map((node) => ({

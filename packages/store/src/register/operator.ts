@@ -22,7 +22,7 @@ export type FullRecord = SharedRecord & { readonly keys?: unknown; readonly evic
 /** A process of a record, and where it would answer. */
 export interface Suspect extends ProcessId {
   readonly address: string | undefined
-  /** Absent for 0.4.0, which has no key. */
+  /** Absent if the record lists no key of the process. */
   readonly pair: PairCredentials | undefined
 }
 
@@ -55,11 +55,9 @@ export class StoreOperator {
     return record as FullRecord
   }
 
-  /** The members admit this process once they have read its key. Resolves with the keys of joining nodes. */
-  async listKey(isListed: boolean, signal: AbortSignal): Promise<readonly string[]> {
-    const steps = listKey(this.cluster, this.#entry, isListed, newStamp)
-    const others = await runSteps(steps, this.store, signal)
-    return others.filter(({ node }) => node !== this.#entry.node).map(({ key }) => key)
+  /** The members admit this process once they have read its key. */
+  async listKey(isListed: boolean, signal: AbortSignal): Promise<void> {
+    await runSteps(listKey(this.cluster, this.#entry, isListed, newStamp), this.store, signal)
   }
 
   /** The members, and the evicted members for which the view still waits. */
@@ -97,7 +95,7 @@ export class StoreOperator {
   }
 }
 
-/** The parser's error would quote the text, which may have the secret of 0.4.0. */
+/** The parser's error would quote the text, and an old record has a secret. */
 function parse(text: string): object {
   try {
     return JSON.parse(text)

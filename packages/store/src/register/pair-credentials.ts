@@ -2,19 +2,17 @@
 
 /** The credentials of the connections from one node to another. */
 export interface PairCredentials {
-  /** The dialer's public key, which it presents. Absent for the shared secret of 0.4.0. */
-  readonly publicKey?: string | undefined
+  /** The dialer's public key, which it presents. */
+  readonly publicKey: string
   readonly token: string
   /** The pre-shared key of TLS. */
   readonly sharedKey: string
-  /** Aborts when the connections must end. */
-  readonly revoked?: AbortSignal | undefined
 }
 
 /** The option `peerKeys` of a socket transport, which documents the methods. */
 export interface PeerKeys {
   forDial(target: { readonly address: string; readonly node?: string }): Promise<PairCredentials>
-  forListener(publicKey: string | undefined): PairCredentials | undefined
+  forListener(publicKey: string): PairCredentials | undefined
   refusalOf(credentials: PairCredentials): Promise<string | undefined>
   explain(failure: string): string | undefined
 }

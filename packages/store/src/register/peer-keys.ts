@@ -44,7 +44,6 @@ export class StorePeerKeys implements PeerKeys {
   #failure: string | undefined
   /** The key pair whose public key the store is believed to have. */
   #listed: KeyPair | undefined
-  #shared: { readonly secret: string; readonly end: AbortController } | undefined
 
   constructor(host: KeyHolder, core: RegisterCore, exchange: () => Promise<void>) {
     this.#host = host
@@ -57,10 +56,6 @@ export class StorePeerKeys implements PeerKeys {
     node = '',
   }: Parameters<PeerKeys['forDial']>[0]): Promise<PairCredentials> {
     const core = this.#core
-    // The secret may have left the record. And the two must know each other's keys by then, even without the store.
-    if (core.secret() !== undefined) await this.#refreshBriefly()
-    const shared = this.#sharedSecret()
-    if (shared !== undefined) return shared
     const isListed = core.isMember || this.#listed === this.#host.keyPair
     if (!isListed || core.keyAt(node, address) === undefined) await this.refresh()
     const key = core.keyAt(node, address)
@@ -69,15 +64,14 @@ export class StorePeerKeys implements PeerKeys {
     return credentials
   }
 
-  forListener(publicKey: string | undefined): PairCredentials | undefined {
-    return publicKey === undefined ? this.#sharedSecret() : this.#derive(publicKey, 'listener')
+  forListener(publicKey: string): PairCredentials | undefined {
+    return this.#derive(publicKey, 'listener')
   }
 
-  async refusalOf({ publicKey, revoked }: PairCredentials): Promise<string | undefined> {
+  async refusalOf({ publicKey }: PairCredentials): Promise<string | undefined> {
     const core = this.#core
-    if (publicKey !== undefined && core.hasKey(publicKey)) return undefined
+    if (core.hasKey(publicKey)) return undefined
     const isRead = await this.#refreshBriefly()
-    if (publicKey === undefined) return revoked?.aborted ? 'the secret is retired' : undefined
     if (core.hasKey(publicKey)) return undefined
     if (!core.isMember) return 'this node does not know the key of the dialer'
     return isRead ? UNLISTED : UNCHECKED
@@ -89,13 +83,6 @@ export class StorePeerKeys implements PeerKeys {
     this.#core.noteRefusal('unlisted')
     this.#listed = undefined
     return this.#failure && `this node cannot write its key to the store: ${this.#failure}`
-  }
-
-  /** Ends the connections that rest on a secret which no longer counts. Call this after each access to the store. */
-  review(): void {
-    if (this.#shared === undefined || this.#shared.secret === this.#core.secret()) return
-    this.#shared.end.abort()
-    this.#shared = undefined
   }
 
   /** Resolves with the success of an exchange with the store that began after this call. One runs at a time. */
@@ -118,22 +105,12 @@ export class StorePeerKeys implements PeerKeys {
     )
     if (this.#failure === undefined) this.#listed = keyPair
     this.#running = undefined
-    this.review()
     return this.#failure === undefined
   }
 
   #refreshBriefly(): Promise<boolean> {
     const late = once(AbortSignal.timeout(WAIT_MS), 'abort').then(() => false)
     return Promise.race([this.refresh(), late])
-  }
-
-  #sharedSecret(): PairCredentials | undefined {
-    this.review()
-    const secret = this.#core.secret()
-    if (secret === undefined) return undefined
-    this.#shared ??= { secret, end: new AbortController() }
-    const revoked = this.#shared.end.signal
-    return { token: secret, sharedKey: secret, revoked }
   }
 
   #derive(other: string, side: 'dialer' | 'listener'): PairCredentials | undefined {

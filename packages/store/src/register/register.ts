@@ -123,7 +123,6 @@ class StoreRegister implements HostRegister {
       const answer = await this.#run(steps, request)
       if (request.table !== undefined) return answer
       this.#withinMs = request.withinMs
-      this.peerKeys.review()
       if (this.#core.lacksKeys) void this.peerKeys.refresh()
       return answer
     } catch (error) {

@@ -1,14 +1,3 @@
-/**
- * Adds to a custom transport what ours have built in: the proof of a token (`proof.ts`), and order for sessions.
- *
- *     dialer    hello
- *     listener  CHALLENGE
- *     dialer    ANSWER
- *     listener  PROOF, or the error code and the reason
- *
- * It encrypts nothing, so it does not stop whoever can alter the frames of an open channel.
- */
-import { addAbortListener } from 'node:events'
 import { messageOf } from '@holdfast/primitives/internal'
 import { createOpening } from '../adapter/opening.ts'
 import { TransportError } from '../errors.ts'
@@ -85,8 +74,6 @@ class CustomTransport implements Transport {
     if (role === 'client') void linked.ended.then(() => this.close()).catch(() => undefined)
     return await this.#handshake(raw, target.address, options.signal, async () => {
       const pair = token === undefined ? await peerKeys?.forDial(target) : undefined
-      // The record still has the secret of 0.4.0, whose members know no handshake.
-      if (role === 'peer' && pair && pair.publicKey === undefined) return linked.openForPeers()
       await this.#prove(linked, target.address, token ?? pair?.token ?? '', pair?.publicKey)
       return role === 'peer' ? linked.openForPeers() : linked.openForSession()
     })
@@ -147,14 +134,11 @@ class CustomTransport implements Transport {
     return linked.openForSession(named?.get(pair ? (tokens.client ?? '') : proved.token))
   }
 
-  /** Only a peer may skip the handshake: while its cluster takes on a peer token, or has members of 0.4.0. */
+  /** Only a peer may skip the handshake, while its cluster takes on a peer token. */
   #admitUnproved(linked: LinkedChannel, role: PeerIdentity['role']): Channel {
     const { tokens, peerKeys } = this.#options
-    const shared = peerKeys?.forListener(undefined)
-    if (role !== 'peer' || tokens.peer !== undefined || (peerKeys && shared === undefined))
+    if (role !== 'peer' || (tokens.peer ?? peerKeys) !== undefined)
       throw new Error(`the token of a ${role} is missing`)
-    const watch = shared?.revoked && addAbortListener(shared.revoked, () => linked.close())
-    void linked.ended.then(() => watch?.[Symbol.dispose]())
     return linked.openForPeers()
   }
 

@@ -1,4 +1,3 @@
-import { addAbortListener, type EventEmitter } from 'node:events'
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import { olderPeer } from '@holdfast/primitives/internal'
@@ -85,7 +84,6 @@ export class Door {
       if (socket.destroyed) return
       if (reason !== undefined) return proceed(refusal(503, reason))
       this.strangers.trust(socket)
-      endWhenRevoked(pair, socket, () => socket.destroy())
       proceed(verdict)
     })
   }
@@ -139,19 +137,9 @@ export class Door {
   /** Whoever may act as a peer by its key also has the rights of the client token. */
   #pairOf(role: PeerRole, publicKey: string | undefined): PairCredentials | undefined {
     const { tokens, peerKeys } = this.#options
-    const usesKey = role === 'peer' ? !tokens.peer : tokens.client && publicKey !== undefined
-    return usesKey ? peerKeys?.forListener(publicKey) : undefined
+    const usesKey = role === 'peer' ? !tokens.peer : tokens.client
+    return usesKey && publicKey !== undefined ? peerKeys?.forListener(publicKey) : undefined
   }
-}
-
-export function endWhenRevoked(
-  pair: PairCredentials | undefined,
-  connection: EventEmitter,
-  end: () => void,
-): void {
-  if (pair?.revoked === undefined) return
-  const listener = addAbortListener(pair.revoked, end)
-  connection.once('close', () => listener[Symbol.dispose]())
 }
 
 function refusal(status: number, reason: string): Verdict {
@@ -160,7 +148,7 @@ function refusal(status: number, reason: string): Verdict {
 
 /** After a restart at the same address, dialers have the earlier key until they read the next record. */
 function wrongToken(role: PeerRole, pair: PairCredentials | undefined): Verdict {
-  return pair?.publicKey === undefined
+  return pair === undefined
     ? refusal(401, `the token of a ${role} is missing or wrong`)
     : refusal(503, 'the dialer expects another process at this address')
 }

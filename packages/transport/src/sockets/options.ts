@@ -48,13 +48,11 @@ export interface TlsSettings {
 
 /** The credentials of the connections from one peer to another. */
 export interface PairCredentials {
-  /** The dialer's public key, which it presents. Absent for a secret that all peers share. */
-  readonly publicKey?: string | undefined
+  /** The dialer's public key, which it presents. */
+  readonly publicKey: string
   readonly token: string
   /** The pre-shared key of TLS. */
   readonly sharedKey: string
-  /** Aborts when the connections must end. */
-  readonly revoked?: AbortSignal | undefined
 }
 
 /** Derives the credentials of each pair of peers from their keys. The register of a store has one. */
@@ -62,7 +60,7 @@ export interface PeerKeys {
   /** Rejects when the key of the target is unknown. */
   forDial(target: DialTarget): Promise<PairCredentials>
   /** What a dialer that presents this key must know. */
-  forListener(publicKey: string | undefined): PairCredentials | undefined
+  forListener(publicKey: string): PairCredentials | undefined
   /** Why a dialer that has proved these credentials is not admitted, if it is not. Never rejects. */
   refusalOf(credentials: PairCredentials): Promise<string | undefined>
   /** Gets the message of each failed dial, and may return its cause. */

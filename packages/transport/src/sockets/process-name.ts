@@ -1,6 +1,6 @@
 /**
  * A client's name that lets a node on the same machine find the client's process: `client-PID-NAMESPACE`. It travels
- * in the hello, so the node has it before it grants a lease. To a node of 0.4.0 it is a name like any other.
+ * in the hello, so the node has it before it grants a lease.
  */
 import { digestOf, ownNamespace } from './direct.ts'
 

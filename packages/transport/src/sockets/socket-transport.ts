@@ -6,7 +6,6 @@ import { createOpening, type Opening } from '../adapter/opening.ts'
 import { TransportError } from '../errors.ts'
 import { transportLimits } from '../limits.ts'
 import type { Channel, DialTarget, PeerIdentity, TransportLimits } from '../transport.ts'
-import { endWhenRevoked } from './acceptor.ts'
 import { Listener } from './listener.ts'
 import { isLoopback } from './loopback.ts'
 import {
@@ -169,10 +168,6 @@ class SocketTransport implements RenewableTransport {
       pair,
       token: given ?? pair?.token,
       publicKey: given === undefined ? pair?.publicKey : undefined,
-      track(connection, end) {
-        dial.track(connection, end)
-        endWhenRevoked(pair, connection, end)
-      },
     })
   }
 

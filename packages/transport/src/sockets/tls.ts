@@ -39,7 +39,8 @@ export function tlsKeysOf(options: SocketTransportOptions): PeerKeys | undefined
 export function listenerTls(options: SocketTransportOptions): TlsOptions | undefined {
   const { tls, sharedKey } = options
   const keys = tlsKeysOf(options)
-  if (keys !== undefined) return listenerKey((publicKey) => keys.forListener(publicKey)?.sharedKey)
+  if (keys !== undefined)
+    return listenerKey((key) => (key ? keys.forListener(key)?.sharedKey : undefined))
   if (tls === undefined) return sharedKey && listenerKey(sharedKey)
   return {
     ...pemOf(tls),

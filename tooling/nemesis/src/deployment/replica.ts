@@ -119,7 +119,7 @@ async function answer(command: Command): Promise<number> {
   if (command.kind === 'loaded-at') return loadedAt
   if (command.kind === 'pid-namespace') return statSync('/proc/self/ns/pid').ino
   if (command.kind !== 'run-once') return Number(await takeTicketLock(command.kind))
-  const options = { atLeastMs: DAY_MS, returnEarly: true }
+  const options = { atLeastMs: DAY_MS }
   return Number(await runOnce(lockspace, command.job, () => undefined, options))
 }
 

@@ -28,15 +28,22 @@ import { timeoutPlants } from './timeout-plants.ts'
 
 /**
  * The short outage time stops cut-off members early, which hides mistakes in the long waits. So these bugs are
- * planted in a cluster that does without it, as one beside 0.4.0 does.
+ * planted in a cluster that does without it.
  */
 function withWholeOutage(bug: Bug): Bug {
   if (bug.schedule === 'minority-takes-over' || bug.schedule === 'deploy-without-store') return bug
-  const edits = ['outage', 'plan'].map((name) => ({
-    file: `packages/membership/src/by-store/${name}.ts`,
-    find: "import { isUpgraded } from '../rules/protocol.ts'",
-    replace: 'const isUpgraded = () => false',
-  }))
+  const edits = [
+    {
+      file: 'packages/membership/src/by-store/outage.ts',
+      find: 'export function shortOutageOf(view: View): Millis {',
+      replace: 'export function shortOutageOf(view: View): Millis {\n  if (view) return Infinity',
+    },
+    {
+      file: 'packages/membership/src/by-store/plan.ts',
+      find: '!isLegacyProtocol(base)',
+      replace: 'false',
+    },
+  ]
   return { ...bug, also: [...(bug.also ?? []), ...edits] }
 }
 

@@ -6,7 +6,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'voters-keep-no-log',
     file: `${log}/voter-log.ts`,
-    find: 'view.store !== undefined || !isUpgraded(view)',
+    find: 'view.store !== undefined',
     replace: 'true',
     schedule: 'tickets-alone',
     note: 'a node that restarts alone forgets its tickets',

@@ -13,8 +13,6 @@ import type { Terminal } from '../../io/terminal.ts'
 
 const POLL_MS = 250
 const ANSWER_MS = 2_000
-/** How many of the newest joining nodes may turn out to have the address of a member without a key. */
-const JOINERS_MAX = 8
 const ALL =
   'No member is left. This includes any node that had joined in writes which a failover of the store has lost.'
 const RISK =
@@ -46,7 +44,7 @@ async function declareOn(
   { cluster, ca, transport, names, yes }: DeclareOptions,
   terminal: Terminal,
 ): Promise<number> {
-  const { record, timeline, isWritten, joiners } = await watchRecord(operator)
+  const { record, timeline, isWritten } = await watchRecord(operator)
   const { members, awaited } = operator.processesOf(record)
   // Members that write evict the dead among them within seconds.
   const silent = isWritten ? awaited : [...members, ...awaited]
@@ -57,8 +55,7 @@ async function declareOn(
     terminal.tell(`The cluster ${cluster} waits for nobody. Nothing was changed.`, { dead: [] })
     return EXIT.ok
   }
-  const others = [...members.filter(() => isWritten).map(({ pair }) => pair), ...joiners]
-  await refuseLiving(chosen, others, { cluster, ca, transport })
+  await refuseLiving(chosen, { cluster, ca, transport })
   const dead = chosen.map(({ node, incarnation }) => ({ node, incarnation }))
   const plan = [
     `This declares dead, in the cluster ${cluster} on ${operator.store.description}:`,
@@ -85,7 +82,6 @@ interface Watched {
   readonly record: FullRecord
   readonly timeline: string | undefined
   readonly isWritten: boolean
-  readonly joiners: readonly Suspect['pair'][]
 }
 
 /** Watches until it is plain whether members write, and for whom they wait. */
@@ -102,9 +98,7 @@ function watchRecord(operator: StoreOperator): Promise<Watched> {
       await delay(POLL_MS)
       record = await operator.read(signal)
     }
-    const keys = (await operator.listKey(true, signal)).slice(0, JOINERS_MAX)
-    const joiners = keys.map((key) => operator.pairWith(key))
-    return { record, timeline, isWritten: record.stamp !== first.stamp, joiners }
+    return { record, timeline, isWritten: record.stamp !== first.stamp }
   }
   return onStore(operator, watch, 20_000)
 }
@@ -130,20 +124,12 @@ function choose(
 
 type Dialing = Pick<DeclareOptions, 'cluster' | 'ca' | 'transport'>
 
-/** `others`: the credentials of later starts, which may listen at the address of a dead member. */
-async function refuseLiving(
-  suspects: readonly Suspect[],
-  others: readonly Suspect['pair'][],
-  dialing: Dialing,
-): Promise<void> {
-  const lives = async ({ address, pair }: Suspect): Promise<boolean> => {
-    if (address === undefined) return false
-    if (pair !== undefined) return (await ask(address, pair, dialing)) === 'knows'
-    // 0.4.0 has no key, so any node at its address may be the member.
-    const answers = await Promise.all(
-      [STRANGER, ...others].map((one) => ask(address, one ?? STRANGER, dialing)),
-    )
-    return answers.includes('refuses') && !answers.includes('knows')
+async function refuseLiving(suspects: readonly Suspect[], dialing: Dialing): Promise<void> {
+  const lives = async (one: Suspect): Promise<boolean> => {
+    if (one.address === undefined) return false
+    if (one.pair !== undefined) return await answers(one.address, one.pair, dialing)
+    const why = `the store has no key of ${labelOf(one)}, so this command cannot ask whether it lives`
+    throw new ExitError(`${why}: let the nodes wait for it`, { exitCode: EXIT.unavailable })
   }
   const signs = await Promise.all(suspects.map(lives))
   const living = suspects.filter((_, at) => signs[at])
@@ -151,14 +137,12 @@ async function refuseLiving(
   throw alive(living.map((one) => `${labelOf(one)} answers at ${one.address}`).join(', and '))
 }
 
-const STRANGER = { token: 'the-token-of-nobody', sharedKey: 'the-key-of-nobody'.repeat(2) }
-
-/** Only the process with the matching private key `knows` the credentials, even if it cannot read the store. */
-async function ask(
+/** Only the process with the matching private key knows the credentials, even if it cannot read the store. */
+async function answers(
   address: string,
   pair: NonNullable<Suspect['pair']>,
   { cluster, ca, transport }: Dialing,
-): Promise<'knows' | 'refuses' | 'silent'> {
+): Promise<boolean> {
   const members = { [MEMBERS]: async () => [{ node: '', address, pair }] }
   const open = createPortOpener([], {
     cluster,
@@ -170,15 +154,12 @@ async function ask(
   try {
     const port = await open(AbortSignal.timeout(ANSWER_MS))
     port.close('the member lives')
-    return 'knows'
+    return true
   } catch (error) {
     // Without a dial, a living member would pass for a silent one.
     if (/give its transport/.test(messageOf(error)))
       throw usageError(`${address} is an address of a custom transport: give --transport`)
-    if (/key of the dialer|clients are connected/.test(messageOf(error))) return 'knows'
-    return /status 401|another process|SSL|certificate/.test(messageOf(error))
-      ? 'refuses'
-      : 'silent'
+    return /key of the dialer|clients are connected/.test(messageOf(error))
   }
 }
 

@@ -301,13 +301,7 @@ export class LockLayer {
     const { outbox, membership } = this.#node
     switch (output.kind) {
       case 'send':
-        // Without these flags, a member of 0.4.0 drops all reservations, and sends no compact locks.
-        this.send(
-          output.to,
-          { ...output.message, reserves: true, batches: true },
-          now,
-          hasBatches(output.message),
-        )
+        this.send(output.to, output.message, now, hasBatches(output.message))
         this.links.noteTransfer(output.to)
         break
       case 'recovered':

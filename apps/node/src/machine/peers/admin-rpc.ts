@@ -53,8 +53,6 @@ export type AdminRequest =
       readonly release: string
       readonly joined: Epoch
       readonly access?: string
-      /** Without it, a member of 0.4.0 lets no client open branches. */
-      readonly knowsJoints?: boolean
     }
   /** Revokes a session, or one of its locks. */
   | {
@@ -199,10 +197,7 @@ const isAdminRequest = isOpenUnion<AdminRequest>({
   sessions: [{ after: number }, {}],
   counts: [{}, {}],
   leaving: [{ isFirst: isFlag, programs: isListOf(isSessionProgram, SESSIONS_PER_MESSAGE) }, {}],
-  release: [
-    { release: isText(64), joined: number },
-    { access: isText(64), knowsJoints: isFlag },
-  ],
+  release: [{ release: isText(64), joined: number }, { access: isText(64) }],
   revoke: [{ detail: isDetail }, { session: number, id: isText(64), lock: number }],
 })
 

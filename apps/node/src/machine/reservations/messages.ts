@@ -14,11 +14,6 @@ export const ABANDONED = 'abandoned'
 
 export type Outcome = 'done' | 'gone' | 'retry' | 'full'
 
-export interface Reservation extends AttachedItem {
-  /** Set by a primary of 0.4.0 whose store was full. It commits the end without the store, which must not get it. */
-  readonly isVolatile?: boolean
-}
-
 /** From a member to the primary. */
 export type Request =
   | { readonly kind: 'reservation-ask-put'; readonly ask: number; readonly item: AttachedItem }
@@ -31,13 +26,13 @@ export type Request =
 
 /** From the primary to all members. Links keep the order, so each member counts the serial itself. */
 export type Change =
-  | { readonly kind: 'reservation-put'; readonly item: Reservation }
+  | { readonly kind: 'reservation-put'; readonly item: AttachedItem }
   | { readonly kind: 'reservation-end'; readonly id: string; readonly nonce: string }
   | { readonly kind: 'reservation-drop'; readonly id: string }
 
 /** One row of the primary's snapshot. `nonce` is present while the reservation ends. */
 export interface Row {
-  readonly item: Reservation
+  readonly item: AttachedItem
   readonly nonce?: string
 }
 

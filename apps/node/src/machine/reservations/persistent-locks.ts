@@ -6,7 +6,7 @@
 import type { EngineOutput, LockEngine } from '@holdfast/lock-engine'
 import type { EngineCall, LockBacking, LockCall } from '@holdfast/lock-engine/internal'
 import type { View } from '@holdfast/membership'
-import { type AttachedItem, isUpgraded } from '@holdfast/membership/internal'
+import { type AttachedItem, isLegacyProtocol } from '@holdfast/membership/internal'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import { refusalOf } from '@holdfast/session/internal'
 import type { Outcome } from './messages.ts'
@@ -93,14 +93,15 @@ export class PersistentLocks {
   readonly #later = new Set<Job>()
   #retryAt: Instant | undefined
   #ids = 0
-  #wasMixed: boolean
-  /** The uncommitted reservations of orphans from before the upgrade. */
+  /** True while a single node restores locks that were saved before 0.5.0, and so have no reservations. */
+  #hasOlderLocks: boolean
+  /** The uncommitted reservations of the orphans among them. */
   readonly #unbacked: AttachedItem[] = []
 
   /** `savedIn`: the view in which a single node has saved the locks that it restores. */
   constructor(node: Context, savedIn: Pick<View, 'protocol'> | undefined) {
     this.#node = node
-    this.#wasMixed = savedIn !== undefined && !isUpgraded(savedIn)
+    this.#hasOlderLocks = savedIn !== undefined && isLegacyProtocol(savedIn)
   }
 
   /** Gives a call to the engine, unless its result could not be backed (Y2). */
@@ -145,8 +146,7 @@ export class PersistentLocks {
   }
 
   #backs({ program }: OpenSession): boolean {
-    const view = this.#node.view()
-    return view !== undefined && isUpgraded(view) && !program.name.endsWith(LIBDLM)
+    return this.#node.view() !== undefined && !program.name.endsWith(LIBDLM)
   }
 
   #stateOf(open: OpenSession): SessionState {
@@ -213,13 +213,11 @@ export class PersistentLocks {
     }
   }
 
-  /** Once no member can run 0.4.0, backs the locks from before. */
   #findOlderLocks(): void {
     const { engine, view, programOf, isRestored } = this.#node
-    const isMixed = !isUpgraded(view() ?? { protocol: 0 }) || (this.#wasMixed && !isRestored())
-    const older = this.#wasMixed && !isMixed ? engine.reserved.lasting() : []
-    this.#wasMixed = isMixed
-    for (const { session, lock, orphan } of older) {
+    if (!this.#hasOlderLocks || view() === undefined || !isRestored()) return
+    this.#hasOlderLocks = false
+    for (const { session, lock, orphan } of [...engine.reserved.lasting()]) {
       const open = this.#node.session(session)
       if (programOf(session)?.name.endsWith(LIBDLM)) continue
       if (orphan !== undefined) this.#unbacked.push(this.#itemOf(orphan))

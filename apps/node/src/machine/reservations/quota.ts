@@ -1,6 +1,5 @@
 /** Counts the room that reservations take, and decides whether a new one fits (V8). */
-import { sizeOfItem } from '@holdfast/membership/internal'
-import type { Reservation } from './messages.ts'
+import { type AttachedItem, sizeOfItem } from '@holdfast/membership/internal'
 
 /** Every member has all reservations, and gets them again in each view. */
 const BYTES_MAX = 32 * 2 ** 20
@@ -9,30 +8,28 @@ const TICKET_SHARE = 7 / 8
 
 export class Quota {
   #bytes = 0
-  #storedBytes = 0
   readonly #byAccount = new Map<string, number>()
 
-  count(item: Reservation, sign: 1 | -1): void {
+  count(item: AttachedItem, sign: 1 | -1): void {
     const [account, bytes] = [accountOf(item), sign * sizeOfItem(item)]
     const used = (this.#byAccount.get(account) ?? 0) + bytes
     if (used === 0) this.#byAccount.delete(account)
     else this.#byAccount.set(account, used)
     this.#bytes += bytes
-    if (!item.isVolatile) this.#storedBytes += bytes
   }
 
   /** `capacity`: that of the store. */
-  admits(item: Reservation, capacity: number): boolean {
+  admits(item: AttachedItem, capacity: number): boolean {
     const [size, share] = [sizeOfItem(item), item.mayReappear ? 1 : TICKET_SHARE]
     const used = this.#byAccount.get(accountOf(item)) ?? 0
     // A dynamic threshold: no account takes more than it leaves free.
     if (used + size > BYTES_MAX - this.#bytes - size) return false
-    return this.#storedBytes + size <= share * capacity
+    return this.#bytes + size <= share * capacity
   }
 }
 
 /** The tickets and the markers of each lockspace have an account. */
-function accountOf({ text, mayReappear }: Reservation): string {
+function accountOf({ text, mayReappear }: AttachedItem): string {
   return `${mayReappear} ${/"space":"((?:[^"\\]|\\.)*)"/.exec(text)?.[1]}`
 }
 

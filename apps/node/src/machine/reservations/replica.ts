@@ -6,14 +6,14 @@ import type {
   AttachmentSource,
 } from '@holdfast/membership/internal'
 import type { Instant } from '@holdfast/primitives'
-import { ABANDONED, type Change, type Reservation, type Row } from './messages.ts'
+import { ABANDONED, type Change, type Row } from './messages.ts'
 import { Quota } from './quota.ts'
 
 /** How many dropped reservations keep their nonce, for a client whose answer was lost. */
 const TOMBSTONES_MAX = 16_384
 
 export interface Entry {
-  readonly item: Reservation
+  readonly item: AttachedItem
   readonly endsAt: Instant
   /** Set when the reservation begins to end. It blocks others until it is dropped. */
   nonce: string | undefined
@@ -58,7 +58,7 @@ export class Replica implements AttachmentSource {
   toStore(change: Change, now: Instant): readonly AttachmentChange[] {
     const id = change.kind === 'reservation-put' ? change.item.id : change.id
     const entry = this.entries.get(id)
-    if (change.kind === 'reservation-drop' || entry?.item.isVolatile) return []
+    if (change.kind === 'reservation-drop') return []
     return [{ id, item: entry && isStored(entry) ? copyOf(entry, now) : undefined }]
   }
 
@@ -87,7 +87,7 @@ export class Replica implements AttachmentSource {
     }
   }
 
-  #put(item: Reservation, now: Instant): Entry {
+  #put(item: AttachedItem, now: Instant): Entry {
     const known = this.entries.get(item.id)
     if (known !== undefined) return known
     const entry = { item, endsAt: now + item.forMs, nonce: undefined }
@@ -109,11 +109,11 @@ export class Replica implements AttachmentSource {
   }
 }
 
-function isStored({ item, nonce }: Entry): boolean {
-  return nonce === undefined && !item.isVolatile
+function isStored({ nonce }: Entry): boolean {
+  return nonce === undefined
 }
 
 /** Rounds the TTL up, so that a copy never expires early. */
-function copyOf({ item, endsAt }: Entry, now: Instant): Reservation {
+function copyOf({ item, endsAt }: Entry, now: Instant): AttachedItem {
   return { ...item, forMs: Math.min(item.forMs, Math.max(0, Math.ceil(endsAt - now))) }
 }

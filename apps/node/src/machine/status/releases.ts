@@ -30,7 +30,7 @@ export class Releases {
     for (const member of members) {
       if (this.own === undefined || member.node === this.#self) continue
       if (member.joined <= this.#informedUpTo) continue
-      const notice = { release: this.own, joined, knowsJoints: true, ...this.#access }
+      const notice = { release: this.own, joined, ...this.#access }
       this.#rpc.notify(member.id, { kind: 'release', ...notice }, now)
     }
     this.#informedUpTo = epoch

@@ -1,12 +1,11 @@
 /** Makes the disks of the voters the store of reservations. The README has the rules X1 to X5. */
 import type { Membership, View } from '@holdfast/membership'
-import {
-  type AttachedItem,
-  type AttachmentChange,
-  type AttachmentPort,
-  type AttachmentSource,
-  type AttachmentVersion,
-  isUpgraded,
+import type {
+  AttachedItem,
+  AttachmentChange,
+  AttachmentPort,
+  AttachmentSource,
+  AttachmentVersion,
 } from '@holdfast/membership/internal'
 import { earliestOf, type Instant, type Millis, type NodeName } from '@holdfast/primitives'
 import { isAlone } from '../../model/engine-view.ts'
@@ -60,9 +59,9 @@ export class VoterLog {
     this.follower = new Follower(node.disk, (to, reply) => this.#send(to, reply))
   }
 
-  /** The store of a view. A primary of 0.4.0 would let the logs go stale, so there is none while it may return. */
+  /** The store of a view on voters. */
   portFor(view: View, isPrimary: boolean): AttachmentPort | undefined {
-    if (view.store !== undefined || !isUpgraded(view)) return undefined
+    if (view.store !== undefined) return undefined
     return {
       stored: () => this.#stored(),
       update: (source, now, changes) => {

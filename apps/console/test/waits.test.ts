@@ -1,3 +1,4 @@
+import { reservedSession } from '@holdfast/lock-engine/internal'
 import { expect, test } from 'vitest'
 import { findWaits, isSlow, Surveyor, WaitGraph } from '../src/internal.ts'
 import { chainOf } from '../src/queries/chain.ts'
@@ -177,7 +178,7 @@ test.each([
   ['stands still', 'x', {}, true],
   ['moves', 'x', { forMs: 20 }, false],
   ['is of standbys', 'x', { label: 'leader election' }, false],
-  ['is behind a ticket', 'x', { orphan: true, handedOver: true }, false],
+  ['is behind a ticket', 'x', { orphan: true, session: String(reservedSession) }, false],
   ['is for a slot', 'pool/1', {}, false],
 ])('a long queue that %s', (_, name, facts, isWorthALook) => {
   const [holder, call] = tasksOf(`A holds ${name} EX`, `B wants ${name} EX`)

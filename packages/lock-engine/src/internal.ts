@@ -11,6 +11,7 @@ export type {
   SavedSession,
   SavedValue,
 } from './engine/saved/saved-lock.ts'
+export { claimOfSaved } from './engine/saved/saved-lock.ts'
 export type { Census, SpaceCensus } from './inspect/census.ts'
 export type { LockSummary } from './inspect/lock-summary.ts'
 export type { EngineLockReport, HeldReport } from './inspect/reports.ts'
@@ -37,7 +38,6 @@ export type {
 export { refusalOf } from './model/events.ts'
 export { counterMax, usesFrom } from './model/fencing-tokens.ts'
 export { flagsMax } from './model/flags.ts'
-export { type HandOverParams, handOverMsMax, isHandOverParams } from './model/hand-over.ts'
 export { leaveError } from './model/leave-error.ts'
 export type { EngineLimits } from './model/limits.ts'
 export { reservedSession } from './model/lock-id.ts'
@@ -52,7 +52,13 @@ export { endOf, isSame as isSameRange, overlaps, startOf } from './model/range.t
 export { isStandby, recipeLabels } from './model/recipe-labels.ts'
 export { candidatesOf, directoryNode } from './model/rendezvous.ts'
 export type { LockBacking } from './model/reservation.ts'
-export { endedByClient, reservationPrefix } from './model/reservation.ts'
+export {
+  endedByClient,
+  type HandOverParams,
+  handOverMsMax,
+  isHandOverParams,
+  reservationPrefix,
+} from './model/reservation.ts'
 export { hasInName, isKey, keyLengthMax, keyOf, keyOfPath, showKey } from './model/resource-key.ts'
 export type { LedgerEntry, LedgerPlace } from './model/route.ts'
 export type { SpaceAttributes } from './model/space-attributes.ts'

@@ -92,7 +92,7 @@ hidden short withheld, granted;
 #define hasLease(n) (node[n].isSupported && (node[n].ceiling > 0 || !outageCeiling))
 #define acts(n) (node[n].worksIn != NONE && hasLease(n))
 
-/* `shortRule` is 0 for views with a member of 0.4.0. The short outage time is ALONE. */
+/* `shortRule` is 0 where members always use the whole outage time. The short outage time is ALONE. */
 #define excused(n) (node[n].ceiling > 0 -> dead : 0)
 #define hearsAll(n) (2 * count(granted) > count(own(n).members) && \
   (within(own(n).members, granted | excused(n)) || !allGrantedAt))

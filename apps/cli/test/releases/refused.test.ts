@@ -1,5 +1,5 @@
 // @module-tag extended
-/** Real nodes, programs and agents from before 0.4.0 meet today's. */
+/** Real nodes, programs and agents from before 0.5.0 meet today's. */
 import { spawn } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,9 +11,14 @@ import { isOnDemand, SOURCE, watch } from '../support/running.ts'
 import { checkOut, hasCommit, REPOSITORY } from './checkout.ts'
 
 const token = 'a-token-for-the-clients'
-const RELEASES = { '0.3.0': '1a3c78a2', '0.2.0': '70b42f09', '0.1.0': '290adb28' }
-const sentence = (who: string, release: string) =>
-  `${who} runs Holdfast ${release}, which is too old: upgrade all nodes, programs and agents to 0.4.0 first`
+const RELEASES = {
+  '0.4.0': '0cd6eec0',
+  '0.3.0': '1a3c78a2',
+  '0.2.0': '70b42f09',
+  '0.1.0': '290adb28',
+}
+const sentence = (who: string) =>
+  `${who} runs Holdfast 0.4.0 or earlier, which is too old: upgrade all nodes, programs and agents to 0.5.0 first`
 const inOneLine = (text: string) => text.replace(/\s+/g, ' ')
 
 function start(command: readonly string[], variables = {}) {
@@ -63,14 +68,14 @@ describe.runIf(isOnDemand && Object.values(RELEASES).every(hasCommit)).each(Obje
       const job = ['run', '--address', node.address, 'a', '--', 'echo', 'has run']
       const { code, stdout, stderr } = await holdfast(old, job).ended
       expect([code === 0, stdout]).toEqual([false, ''])
-      expect(inOneLine(stderr)).toContain(sentence('the client', release))
-      await node.said(sentence('the client', release))
+      expect(inOneLine(stderr)).toContain(sentence('the client'))
+      await node.said(sentence('the client'))
     })
 
     test('no program connects to its node', async () => {
       const { address } = await startAlone(old)
       // A node of 0.1.0 ends the connection at today's first call, before it has told its version.
-      const error = release === '0.1.0' ? 'the connection ended' : sentence('the node', release)
+      const error = release === '0.1.0' ? 'the connection ended' : sentence('the node')
       for (const mayBlockMs of [0, 5_000])
         await expect(connect(address, { token, mayBlockMs })).rejects.toThrow(error)
     })
@@ -89,7 +94,7 @@ describe.runIf(isOnDemand && Object.values(RELEASES).every(hasCommit)).each(Obje
       await stop(olds[2])
       const { code, stdout } = await startNode(REPOSITORY, 2).ended
       expect(code).not.toBe(0)
-      expect(stdout).toMatch(new RegExp(sentence('(n[01]|a member)', '(0.3.0 or earlier|0.1.0)')))
+      expect(stdout).toMatch(new RegExp(sentence('(n[01]|a member)')))
       await asker.lockspace('s').request('the old cluster goes on', String)
 
       for (const node of olds.slice(0, 2)) await stop(node)
@@ -98,7 +103,7 @@ describe.runIf(isOnDemand && Object.values(RELEASES).every(hasCommit)).each(Obje
       await using cluster = await connect(news[0].address, { token })
       const lock = await cluster.lockspace('s').acquire('a')
       const late = startNode(old, 2)
-      const refusal = sentence('n2', '0.3.0 or earlier')
+      const refusal = sentence('n2')
       // On a store it finds no secret to dial with, and stops at the record.
       if (kind === 'store') {
         const { stdout, stderr } = await late.ended
@@ -121,10 +126,7 @@ describe.runIf(isOnDemand && Object.values(RELEASES).every(hasCommit)).each(Obje
         PYTHONPATH,
         HOLDFAST_AGENT: socket,
       }).ended
-      expect([stdout, stderr]).toEqual([
-        '',
-        expect.stringContaining(sentence('the agent', release)),
-      ])
+      expect([stdout, stderr]).toEqual(['', expect.stringContaining(sentence('the agent'))])
     })
   },
 )

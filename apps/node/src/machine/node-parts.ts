@@ -64,7 +64,7 @@ export class NodeParts {
       membership: this.membership,
       outbox: this.outbox,
       disk: record,
-      saved: () => record.carried.reservations,
+      withSaved: (logged) => record.carried.reservationsWith(logged),
     })
     this.locks = this.#createLockLayer(options)
     this.engine = this.locks.engine

@@ -38,16 +38,16 @@ const recover = (cluster: MachineCluster): number =>
   )
 
 /** The names that are busy after a crash and an ordinary start. */
-function leftAfterCrash(cluster: MachineCluster): readonly string[] {
+function leftAfterCrash(cluster: MachineCluster, names = ALL): readonly string[] {
   cluster.diskMs = 0
   restart(cluster)
   recover(cluster)
   const session = cluster.session('n1')
-  const calls = ALL.map((name, at) =>
+  const calls = names.map((name, at) =>
     cluster.request('n1', session, at + 1, { ...named(name), noQueue: true }),
   )
   cluster.run(100)
-  return ALL.filter((_, at) => cluster.completion('n1', session, calls[at])?.outcome === 'denied')
+  return names.filter((_, at) => cluster.completion('n1', session, calls[at])?.outcome === 'denied')
 }
 
 describe('all is there after a start that', () => {
@@ -153,6 +153,25 @@ test('a second node joins a node that has restored tickets, and the saved state 
   cluster.start('n2')
   cluster.runUntil(() => cluster.machine('n2').reservationCount === ALL.length)
   expect(cluster.records.get('n1')).not.toHaveProperty('saved')
+})
+
+test('a ticket that was saved as an orphan joins the log, and a crash does not revive it', () => {
+  const { cluster } = saved()
+  const record = Object(cluster.records.get('n1'))
+  const terms = { lock: 1, mode: 'EX', useValue: false, notify: false }
+  const handOver = { id: 'old', forMs: 600_000 }
+  const ticket = { ...terms, resource: { space: 'test', name: 'old-ticket' }, handOver }
+  const orphans = [...record.saved.orphans, { locks: [ticket] }]
+  restart(cluster, { record: { ...record, saved: { ...record.saved, format: 3, orphans } } })
+  recover(cluster)
+  const names = [...ALL, 'old-ticket']
+  expect(leftAfterCrash(cluster, names)).toEqual(names)
+  const session = cluster.session('n1')
+  const end = { kind: 'unreserve', space: 'test', id: 'old', nonce: 'n' } as const
+  const call = cluster.call('n1', session, end)
+  cluster.runUntil(() => cluster.answer('n1', session, call) !== undefined)
+  expect(cluster.answer('n1', session, call)).toMatchObject({ outcome: 'done' })
+  expect(leftAfterCrash(cluster, names)).toEqual(ALL)
 })
 
 test('the tickets that 0.4.0 has saved move to the log, and a crash revives none', () => {

@@ -5,7 +5,6 @@ import {
   handOverMsMax,
   isCompatible,
   isSameRange,
-  reservationPrefix,
 } from '@holdfast/lock-engine/internal'
 import type { Millis } from '@holdfast/primitives'
 import { isFlag, isShape, worded } from '@holdfast/primitives/internal'
@@ -150,12 +149,10 @@ export async function redeem(
   const checked = withDefaults(given, context.defaults)
   if (context.space !== own)
     throw new TypeError(`the ticket is of the lockspace ${textOfName(own)}, not ${space.name}`)
-  // Saved locks may have tickets that are orphans.
-  const isReserved = params.id.startsWith(reservationPrefix)
   const hasLimit = (checked.signal ?? checked.timeoutMs) !== undefined
   // `spend` cannot be undone, so the call waits out an outage here, where a limit or a shutdown may end it.
   const prepare = async (signal: AbortSignal | undefined): Promise<void> => {
-    if (!isReserved || signal === undefined) return
+    if (signal === undefined) return
     const probe = repeatInAnySession(
       () => context.manager.next(signal),
       async (session) => {
@@ -173,10 +170,10 @@ export async function redeem(
       ...given,
       ...checked,
       mode,
-      redeem: isReserved ? params.id + endedByClient : params.id,
+      redeem: params.id + endedByClient,
     }
-    const lock = await acquire(ownerless, bytes, terms, { redemption: { params, prepare } })
-    if (isReserved) await spend(lock, params.id)
+    const lock = await acquire(ownerless, bytes, terms, { redemption: { prepare } })
+    await spend(lock, params.id)
     return lock
   } catch (error) {
     if (OrphanNotFoundError.is(error)) error.message += `: ${VOID}`

@@ -44,7 +44,7 @@ type CallOf<Kind extends LockCall['kind']> = Extract<LockCall, { readonly kind: 
 /** The flags of a call, as `dlm_lock` has them. `@holdfast/lock-engine/messages` describes each one. */
 export type Flags<Kind extends LockCall['kind']> = Omit<
   Partial<CallOf<Kind>>,
-  'kind' | 'call' | 'lock' | 'resource' | 'mode' | 'parent' | 'range' | 'handOver' | 'redeem'
+  'kind' | 'call' | 'lock' | 'resource' | 'mode' | 'parent' | 'range' | 'redeem'
 >
 
 /** All flags of a conversion. */

@@ -1,12 +1,10 @@
 /** Acquires a lock: builds the first call, sends it, and settles the caller's promise. */
 
 import {
-  type HandOverParams,
   isPlainTimeout,
   orphanNotReady,
   permitLabel,
   recipeLabels,
-  reservationPrefix,
 } from '@holdfast/lock-engine/internal'
 import type { Instant } from '@holdfast/primitives'
 import { unknownOption } from '@holdfast/primitives/internal'
@@ -153,7 +151,6 @@ export const IN_FIRST_SESSION: unique symbol = Symbol.for('holdfast.inFirstSessi
 
 /** The adoption of a hand-over. `prepare` runs first, subject to the call's timeout and signal. */
 export interface Redemption {
-  readonly params: HandOverParams
   prepare(signal: AbortSignal | undefined): Promise<void>
 }
 
@@ -177,7 +174,7 @@ class Acquisition extends WaitingCall<Lock> {
   readonly #caller = enclosingTask()
   /** The lock of the attempt that is under way. */
   #lock: LockRecord | undefined
-  #handOver: HandOverParams | undefined
+  #isRedemption = false
   #retries = 0
   /** Until when this request may still be queued in a lost session, too. */
   #duplicateUntil: Instant | undefined
@@ -238,9 +235,9 @@ class Acquisition extends WaitingCall<Lock> {
     return await asDependencyOf(resolve, () => tasks.blockedBy(resolve).proven.length > 0)
   }
 
-  #redeem({ params, prepare }: Redemption, outcome: Promise<Lock>): void {
+  #redeem({ prepare }: Redemption, outcome: Promise<Lock>): void {
     const ending = new AbortController()
-    this.#handOver = params
+    this.#isRedemption = true
     outcome.catch((error: unknown) => ending.abort(error))
     prepare(ending.signal).then(
       () => this.#submit(),
@@ -330,11 +327,9 @@ class Acquisition extends WaitingCall<Lock> {
   /** Rejects without waiting for the node. If the node still grants the lock, the client gives it back. */
   protected override reject(rejection: Promise<never>): void {
     super.reject(rejection)
-    const handOver = this.#handOver
     // A reservation outlasts the grant, so nothing has to be put back.
-    if (handOver?.id.startsWith(reservationPrefix)) void this.#lock?.unlock()
-    else if (this.#kind === 'adopt')
-      void this.#lock?.unlock({ orphan: true, ...(handOver && { handOver }) })
+    if (this.#isRedemption) void this.#lock?.unlock()
+    else if (this.#kind === 'adopt') void this.#lock?.unlock({ orphan: true })
     // The program may unlock the parent next. The node must have the unlock of this lock by then.
     else if (this.#lock?.parentNumber !== undefined) void this.#lock.unlock()
     else void this.#lock?.cancel()

@@ -8,9 +8,9 @@ const MARKER_START_MIN = 10n ** 12n
 export function reservedFor(
   lock: Partial<LockReport>,
 ): 'a hand-over ticket' | 'a runOnce marker' | undefined {
-  const { session, resource, range, persistent, handedOver } = lock
+  const { session, resource, range, persistent } = lock
   const isReserved = session === String(reservedSession)
   const isRun = resource?.name.endsWith('/ran') && (range?.start ?? 0n) >= MARKER_START_MIN
   if (isRun && (isReserved || persistent)) return 'a runOnce marker'
-  return (isReserved && !persistent) || handedOver ? 'a hand-over ticket' : undefined
+  return isReserved && !persistent ? 'a hand-over ticket' : undefined
 }

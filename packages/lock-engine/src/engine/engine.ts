@@ -131,7 +131,6 @@ class Engine implements LockEngine {
     // A session may open while the node must not act, or during a step of recovery. That changes no lock.
     if (input.kind === 'session-opened')
       tables.holders.openSession(input.session, input.label, input.wantsQueued)
-    else if (input.kind === 'session-ticket') return
     else if (input.kind === 'session-quota') tables.holders.registry.quotas.set(input)
     else if (input.kind === 'session-joint') tables.join(input.session, input.program)
     else if (input.kind === 'session-tasks') tables.graph.tasks.note(input)

@@ -29,12 +29,6 @@ export type EngineInput =
       /** True for a session that gets `queued` events even without a route. */
       readonly wantsQueued?: boolean
     }
-  /** Obsolete: has no effect. Use `session-route`. */
-  | {
-      readonly kind: 'session-ticket'
-      readonly session: number
-      readonly ticket?: string | undefined
-    }
   /** Limits the locks of all sessions of one user together. The last `locksMax` of a user counts. */
   | ({ readonly kind: 'session-quota' } & SessionQuota)
   /**

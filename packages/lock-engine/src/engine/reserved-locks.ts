@@ -72,8 +72,7 @@ export class ReservedLocks {
     const { holders, view } = this.#tables
     for (const held of holders.registry.locks.each()) {
       const { session, sessionLock: lock, granted, unlock, survival } = held
-      if (granted === undefined || unlock || survival?.handOver || isMarker(held.key, held.range))
-        continue
+      if (granted === undefined || unlock || isMarker(held.key, held.range)) continue
       if (survival?.orphan !== undefined) {
         const name = lockName(view, { holder: view.self, session, route: undefined }, lock)
         yield { session, lock, orphan: backingClaimOf(held, granted, name) }

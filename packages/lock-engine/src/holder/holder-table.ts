@@ -13,7 +13,7 @@
  *   one that names another master is stale.
  */
 
-import { type Epoch, earliestOf, type Instant, type NodeId } from '@holdfast/primitives'
+import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
 import { BusyMap, NumberMap } from '@holdfast/primitives/internal'
 import { internalSession } from '../model/lock-id.ts'
 import type { ValueBlock } from '../model/messages.ts'
@@ -354,7 +354,7 @@ export class HolderTable {
   // --- time -------------------------------------------------------------------------------------
 
   deadline(): Instant | undefined {
-    let earliest = earliestOf(this.#timeouts.deadline(), this.registry.handOvers.deadline())
+    let earliest = this.#timeouts.deadline()
     for (const at of this.#paused.values()) earliest = Math.min(at, earliest ?? at)
     return earliest
   }
@@ -368,7 +368,6 @@ export class HolderTable {
     }
     const { now, limits } = this.#engine
     for (const lock of this.#timeouts.takeDue(now, limits.portion)) this.#timeOut(lock)
-    this.calls.endHandOvers()
   }
 
   #timeOut(lock: HeldLock): void {
@@ -384,13 +383,11 @@ export class HolderTable {
     this.registry.forgetMasters()
     this.#paused.clear()
     yield* this.#timeouts.stop(this.#engine.now)
-    this.registry.handOvers.isRunning = false
   }
 
   /** Every member has sent its transfers, so timeouts resume. */
   *open(): Job {
     yield* this.#timeouts.proceed(this.#engine.now)
-    this.registry.handOvers.isRunning = true
   }
 
   /** Sends what waits for the master, or asks the directory who that is. */

@@ -1,6 +1,5 @@
 /** A lock as its holder keeps it (`HeldLock`), with the calls on it that have no answer yet. */
 import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
-import type { HandOver } from '../model/hand-over.ts'
 import type { LockId } from '../model/lock-id.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { LockParams } from '../model/lock-params.ts'
@@ -140,7 +139,6 @@ interface Survival {
   orphan: 'unsent' | 'sent' | undefined
   /** The former lock that this lock has adopted, while its holder may still know of it. */
   readonly adopted: LockId | undefined
-  readonly handOver?: HandOver | undefined
 }
 
 /** Calls on the lock that have not ended. */
@@ -231,14 +229,9 @@ export function isConfirmed({ granted, pending, cancel, unlock, isReclaiming }: 
 }
 
 export function noteAdopted(lock: HeldLock, adopted: LockId | undefined): void {
-  const { orphan, handOver } = lock.survival ?? {}
-  const isOrdinary = (orphan ?? adopted ?? handOver) === undefined
+  const { orphan } = lock.survival ?? {}
+  const isOrdinary = (orphan ?? adopted) === undefined
   lock.survival = isOrdinary ? undefined : { ...lock.survival, orphan, adopted }
-}
-
-/** Call this before the lock becomes an orphan. */
-export function noteHandOver(lock: HeldLock, handOver: HandOver): void {
-  lock.survival = { orphan: undefined, adopted: undefined, ...lock.survival, handOver }
 }
 
 /** Forgets a partner or a former lock on a lost node, because another process may get the id of that node. */

@@ -6,7 +6,6 @@ import type { LoneLock } from '../model/lone-lock.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import type { Route } from '../model/route.ts'
 import { SmallSet } from '../services/small-set.ts'
-import { HandOvers } from './hand-overs.ts'
 import { KnownMasters } from './known-masters.ts'
 import { addToTally, type HeldLock, type KnownTree, type Tally } from './lock.ts'
 import { type Quota, Quotas } from './quotas.ts'
@@ -54,7 +53,6 @@ export class LockRegistry {
   /** By the key of the root. */
   readonly trees: BusyMap<ResourceKey, KnownTree> = new BusyMap()
   readonly orphans: Set<HeldLock> = new Set()
-  readonly handOvers: HandOvers = new HandOvers(this.orphans)
   /** How many full locks each session has left behind: its orphans, and after its end the locks that are being freed. */
   readonly leftBehind: Map<number, number> = new Map()
   readonly quotas: Quotas = new Quotas(this)
@@ -90,7 +88,6 @@ export class LockRegistry {
   /** Adds the orphan of a node that has left. */
   addOrphan(lock: HeldLock): void {
     this.orphans.add(lock)
-    this.handOvers.add(lock)
     this.countLeftBehind(lock.session, 1)
     this.#add(lock)
   }

@@ -3,7 +3,6 @@
 import type { Epoch } from '@holdfast/primitives'
 import type { Draft } from '@holdfast/primitives/internal'
 import { flag } from '../model/flags.ts'
-import { handOverParamsAt } from '../model/hand-over.ts'
 import type { LockParams } from '../model/lock-params.ts'
 import type { HolderMessage, RequestFields } from '../protocol/lock-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
@@ -129,10 +128,7 @@ export function sendFollowUps(engine: Services, lock: HeldLock): void {
   }
   if (survival?.orphan === 'unsent') {
     survival.orphan = 'sent'
-    const params = survival.handOver && {
-      handOver: handOverParamsAt(survival.handOver, engine.now),
-    }
-    send({ kind: 'orphan', lock: number, takenOver, ask: attempt, ...params })
+    send({ kind: 'orphan', lock: number, takenOver, ask: attempt })
   }
   if (unlock !== undefined && !unlock.sent) {
     unlock.sent = true

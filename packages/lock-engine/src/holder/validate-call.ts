@@ -4,11 +4,11 @@
 import { isUint8Array } from '@holdfast/primitives/internal'
 import { type Claim, isDown, leastMode, neverWaits, waitingTerms } from '../model/conversion.ts'
 import { flag, has } from '../model/flags.ts'
-import { isHandOverId, isHandOverParams } from '../model/hand-over.ts'
 import { labelLengthMax, ownerLengthMax, priorityMax } from '../model/limits.ts'
 import { canWriteValue, type LockMode, lockModes } from '../model/lock-mode.ts'
 import type { EngineCall, GrantTerms, SpaceAttributes } from '../model/messages.ts'
 import { partOrWhole, rangeError } from '../model/range.ts'
+import { isHandOverId } from '../model/reservation.ts'
 import { childNameError, nameError, spaceOf } from '../model/resource-key.ts'
 import { defaultAttributes } from '../model/space-attributes.ts'
 import { valueMove } from '../model/value-block.ts'
@@ -184,11 +184,6 @@ export function unlockError(
   const { value, invalidate = false, subtree, force } = unlock
   const isUnlocking = lock.unlock !== undefined
   if (isUnlocking && force !== true) return 'the lock is being unlocked already'
-  if (
-    unlock.handOver !== undefined &&
-    !(unlock.orphan === true && isHandOverParams(unlock.handOver))
-  )
-    return 'handOver: only with orphan, and for at most 30 days'
   if (unlock.orphan === true) return orphanError(lock, unlock)
   if (value === undefined && !invalidate) return undefined
   const error = valueError(value, valueBytes)

@@ -10,7 +10,7 @@ export interface MasterServices extends Services, ClusterView {
     readonly tally: { clear(tree: Tree): void }
     settle(resource: Resource): boolean
     passOn(former: MasterCopy, adopter: MasterCopy): void
-    orphansFor(request: MasterCopy, redeem: string | undefined): readonly unknown[]
+    orphansFor(request: MasterCopy): readonly unknown[]
   }
   /** To the deadlock search: a call was queued, or a lock may conflict with queued calls. */
   watch(copy: MasterCopy): void

@@ -330,16 +330,15 @@ export function adopt(
   master: MasterServices,
   copy: MasterCopy,
   mode: LockMode,
-  redeem: string | undefined,
 ): MasterCopy | undefined {
   const { resource } = copy
-  const selector = wantedBy(copy, redeem)
+  const selector = wantedBy(copy)
   const orphan = resource.orphans?.oldest(mode, selector)
 
   if (orphan === undefined) {
     const others =
       lockModes.some((other) => resource.orphans?.oldest(other, selector)) ||
-      master.placeholders.orphansFor(copy, redeem).length > 0
+      master.placeholders.orphansFor(copy).length > 0
     if (resource.orphans?.hasUnready())
       deny(master, copy, { why: 'no-orphan', words: orphanNotReady })
     else deny(master, copy, { why: others ? 'other-orphan' : 'no-orphan' })

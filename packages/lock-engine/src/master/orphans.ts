@@ -1,6 +1,5 @@
 /** The master's index of the orphans on one resource. The index finds the oldest orphan of a mode and owner for an adoption. */
 import { Schedule } from '@holdfast/primitives/internal'
-import type { HandOver } from '../model/hand-over.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import { isOrphan, isStranded, type Survivor } from './survival.ts'
 
@@ -15,22 +14,21 @@ export interface Adoptable extends Survivor {
 /** The orphans of a node that has left get session numbers above this one, far above the master's own sessions. */
 export const firstTakenSession = 2_000_000_000
 
-/** Whose orphan an adoption wants: that of `anybody`, of an owner, of none (undefined), or a hand-over. */
-type OrphanSelector = typeof anybody | string | undefined | Pick<HandOver, 'id'>
+/** Whose orphan an adoption wants: that of `anybody`, of an owner, or of none (undefined). */
+type OrphanSelector = typeof anybody | string | undefined
 export const anybody: unique symbol = Symbol('anybody')
 
-export function wantedBy(
-  { owner, parent }: { readonly owner: string | undefined; readonly parent: number | undefined },
-  redeem: string | undefined,
-): OrphanSelector {
-  if (redeem !== undefined) return { id: redeem }
+export function wantedBy(request: {
+  readonly owner: string | undefined
+  readonly parent: number | undefined
+}): OrphanSelector {
   // A lock and its parent have the same owner, or both have none.
-  return owner === undefined && parent === undefined ? anybody : owner
+  return request.owner === undefined && request.parent === undefined ? anybody : request.owner
 }
 
 /** The selectors that match this lock. */
-function selectorsOf({ owner, survival }: Adoptable): readonly OrphanSelector[] {
-  return survival?.handOver === undefined ? [anybody, owner] : [survival.handOver]
+function selectorsOf({ owner }: Adoptable): readonly OrphanSelector[] {
+  return [anybody, owner]
 }
 
 /** The orphans on one resource, indexed by mode and owner to find the oldest match without a scan. */
@@ -89,6 +87,5 @@ function orphansIn<Item extends Adoptable>(mode: LockMode): Schedule<Item> {
 
 function kindOf(mode: LockMode, selector: OrphanSelector): string {
   if (selector === anybody) return mode
-  if (typeof selector === 'object') return `${mode}#${selector.id}`
   return selector === undefined ? `${mode}-` : `${mode}=${selector}`
 }

@@ -176,16 +176,16 @@ export class Placeholders {
     // A crash during an adoption leaves two. One that waits for a real orphan must let the call have that.
     const isReady = ({ claim, copy }: Reserved): boolean =>
       claim.mode === wanted?.mode && !isHeld(copy as MasterCopy, isOrphan)
-    if (redeem === undefined) return this.orphansFor(request, redeem).find(isReady)
+    if (redeem === undefined) return this.orphansFor(request).find(isReady)
     const reserved = redeem.endsWith(endedByClient) ? this.byId.get(redeem.slice(0, -1)) : undefined
     const fits = reserved?.key === resource.key && reserved.claim.mode === wanted?.mode
     return fits && !reserved.backing && !this.unwanted.has(reserved.id) ? reserved : undefined
   }
 
   /** The placeholders of persistent locks that an adoption could take, in any mode. */
-  orphansFor(request: MasterCopy, redeem: string | undefined): readonly Reserved[] {
+  orphansFor(request: MasterCopy): readonly Reserved[] {
     const { resource } = request
-    const selector = wantedBy(request, redeem)
+    const selector = wantedBy(request)
     return [...(this.backings.on(resource)?.unsettled ?? [])]
       .flatMap(({ reservations }) => [...reservations])
       .filter(({ id, copy }) => copy?.resource === resource && !this.unwanted.has(id))

@@ -3,8 +3,6 @@
  * locks), and adopters. It is a separate object, so that an ordinary copy stays small.
  */
 
-import type { Instant } from '@holdfast/primitives'
-import { type HandOver, type HandOverParams, handOverFrom } from '../model/hand-over.ts'
 import { type LockId, reservedSession } from '../model/lock-id.ts'
 import type { Adopted } from '../protocol/lock-messages.ts'
 
@@ -15,7 +13,6 @@ interface Survival {
   readonly stranded: boolean
   /** The former lock that this lock has adopted: see `adoptions.ts`. */
   readonly adopted: Adopted | undefined
-  readonly handOver: HandOver | undefined
   /** The backings that came with an adoption: see `backings.ts`. */
   readonly inherits?: readonly string[]
 }
@@ -29,7 +26,6 @@ const ordinary: Survival = {
   orphan: false,
   stranded: false,
   adopted: undefined,
-  handOver: undefined,
 }
 // One crash can leave a million orphans or stranded locks, so they share these objects.
 const plainOrphan: Survival = { ...ordinary, orphan: true }
@@ -50,21 +46,10 @@ export function isStranded({ survival }: Survivor): boolean {
 
 export function noteSurvival(copy: Survivor, changes: Partial<Survival>): void {
   const next = { ...(copy.survival ?? ordinary), ...changes }
-  if (
-    (next.adopted ?? next.handOver ?? next.inherits) !== undefined ||
-    (next.orphan && next.stranded)
-  )
+  if ((next.adopted ?? next.inherits) !== undefined || (next.orphan && next.stranded))
     copy.survival = next
   else if (next.orphan) copy.survival = plainOrphan
   else copy.survival = next.stranded ? plainStranded : undefined
-}
-
-export function noteHandOverAt(
-  copy: Survivor,
-  params: HandOverParams | undefined,
-  now: Instant,
-): void {
-  if (params !== undefined) noteSurvival(copy, { handOver: handOverFrom(params, now) })
 }
 
 interface AdoptedParams {

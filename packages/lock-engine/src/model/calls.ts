@@ -5,7 +5,6 @@
  * Each call on a lock ends in exactly one `completion`: see `events.ts`.
  */
 import type { NodeName } from '@holdfast/primitives'
-import type { HandOverParams } from './hand-over.ts'
 import type { LockMode } from './lock-mode.ts'
 import type { SpaceAttributes } from './space-attributes.ts'
 
@@ -118,7 +117,7 @@ export type EngineCall =
       readonly owner?: string
       /** The lock becomes an orphan again when this session ends. */
       readonly persistent?: boolean
-      /** Takes only the hand-over with this id. Not allowed with `parent` or `owner`. */
+      /** Takes the reservation with this id in place of an orphan. Not allowed with `parent` or `owner`. */
       readonly redeem?: string
     }
   /**
@@ -175,11 +174,6 @@ export type EngineCall =
        * an adoption is pending: the orphan then stays an orphan. Not allowed with any other flag.
        */
       readonly orphan?: boolean
-      /**
-       * With `orphan`: only an adoption with this id can take the orphan, and its node frees it when the TTL
-       * expires.
-       */
-      readonly handOver?: HandOverParams
     }
   /** Ends a waiting request or conversion. Its pending call ends `cancelled`, or `granted` if that came first. */
   | {

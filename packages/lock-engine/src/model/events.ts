@@ -232,7 +232,7 @@ export interface LockReport extends Partial<LockDetails> {
   readonly kept?: boolean
   /** The session has ended. */
   readonly orphan?: boolean
-  /** The orphan waits for its hand-over ticket, and expires with it. */
+  /** A node of 0.5.0 may send it. It means nothing. */
   readonly handedOver?: boolean
   /** Deadlock detection counts the lock or call as its whole session's. Only in a list with `contended`. */
   readonly ofSession?: boolean

@@ -3,6 +3,8 @@
  * whichever node masters the resource enforces it. Hand-over tickets and the markers of `runOnce` are
  * reservations, and one backs each persistent lock.
  */
+import type { Millis } from '@holdfast/primitives'
+import { type Check, hasShape, isText, isUint } from '@holdfast/primitives/internal'
 import { nameOf, type ResourceKey } from './resource-key.ts'
 
 /** True for a marker of `runOnce`, be it a reservation or an orphan: a range on the name `JOB/ran`. No purge takes it. */
@@ -10,7 +12,24 @@ export function isMarker(key: ResourceKey, range: unknown): boolean {
   return range !== undefined && nameOf(key).name.endsWith('/ran')
 }
 
-/** No id of a hand-over by orphan has this prefix. */
+/** What a ticket says of its reservation. */
+export interface HandOverParams {
+  readonly id: string
+  /** Its TTL. */
+  readonly forMs: Millis
+}
+
+/** The maximum TTL of a ticket. */
+export const handOverMsMax: Millis = 30 * 24 * 3_600_000
+
+export const isHandOverId: Check<string> = isText(64)
+
+export const isHandOverParams: Check<HandOverParams> = hasShape<HandOverParams>(
+  { id: isHandOverId, forMs: isUint(handOverMsMax) },
+  {},
+)
+
+/** Begins the ids that a client chooses. A client of 0.5.0 redeems no reservation without it. */
 export const reservationPrefix = 'r.'
 
 /** A client appends this to the id in `redeem`, to say that it will end the reservation itself. */

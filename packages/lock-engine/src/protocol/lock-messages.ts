@@ -27,13 +27,13 @@ import {
 import type { CycleStep } from '../model/events.ts'
 import { counterMax } from '../model/fencing-tokens.ts'
 import { flagsMax } from '../model/flags.ts'
-import { type HandOverParams, isHandOverId, isHandOverParams } from '../model/hand-over.ts'
 import { labelLengthMax, ownerLengthMax, priorityMax, valueBytesMax } from '../model/limits.ts'
 import type { LockId } from '../model/lock-id.ts'
 import { type LockMode, lockModes } from '../model/lock-mode.ts'
 import type { LockParams } from '../model/lock-params.ts'
 import type { LockRange } from '../model/messages.ts'
 import { isRange } from '../model/range.ts'
+import { isHandOverId } from '../model/reservation.ts'
 import { isKey, type ResourceKey } from '../model/resource-key.ts'
 import { isCycleSteps } from './deadlock-messages.ts'
 
@@ -94,7 +94,7 @@ export type HolderMessage =
     } & HolderFields)
   | ({ readonly kind: 'cancel' } & HolderFields)
   /** The session has ended, and the lock stays. */
-  | ({ readonly kind: 'orphan'; readonly handOver?: HandOverParams } & HolderFields)
+  | ({ readonly kind: 'orphan' } & HolderFields)
   /** Acknowledges an adoption, so that the former holder can release its lock. */
   | ({ readonly kind: 'took' } & HolderFields)
 
@@ -264,7 +264,7 @@ const isMessage = isOpenUnion<LockMessage>({
     { value: isValue, ended: isFlag },
   ],
   cancel: [holder, {}],
-  orphan: [holder, { handOver: isHandOverParams }],
+  orphan: [holder, {}],
   took: [holder, {}],
   granted: [
     { ...answer, mode: isMode, valid: isFlag, sequence: number, takenOver: number },

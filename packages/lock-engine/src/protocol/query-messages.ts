@@ -75,7 +75,6 @@ export interface LockInfo extends LockFacts {
   readonly position?: number
   readonly alike?: number
   readonly details?: LockInfoDetails
-  readonly handedOver?: boolean
   readonly ofSession?: boolean
 }
 
@@ -197,7 +196,6 @@ const isLockInfo = hasShape<LockInfo>(
     position: number,
     alike: number,
     details: isDetails,
-    handedOver: isFlag,
     ofSession: isFlag,
   },
 )

@@ -15,7 +15,6 @@ import {
   isUint,
 } from '@holdfast/primitives/internal'
 import { flagsMax } from '../model/flags.ts'
-import { type HandOverParams, isHandOverParams } from '../model/hand-over.ts'
 import type { LockId } from '../model/lock-id.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import type { LockParams } from '../model/lock-params.ts'
@@ -63,7 +62,6 @@ export type TransferRecord =
       readonly demoted?: boolean
       readonly unlock?: UnlockInFlight
       readonly orphan?: boolean
-      readonly handOver?: HandOverParams
       /** The former lock that this lock has adopted. Its holder may not know that, and report it too. */
       readonly adopted?: LockId
       /** For an orphan that its master has inherited: its adopter. */
@@ -249,7 +247,6 @@ const isRecord = isOpenUnion<TransferRecord>({
       demoted: isFlag,
       unlock: isUnlock,
       orphan: isFlag,
-      handOver: isHandOverParams,
       adopted: isLockId,
       partner: isLockId,
       value: isValueBlock,

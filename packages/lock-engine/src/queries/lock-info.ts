@@ -66,8 +66,8 @@ export function describeLock(
 
 /** Adds whom the lock belongs to, where its other facts do not tell. */
 export function marked(info: LockInfo, copy: MasterCopy, { contended }: QueryFilter): LockInfo {
-  const { owner, traits, wanted, survival } = copy
-  if (isOrphan(copy)) return survival?.handOver ? { ...info, handedOver: true } : info
+  const { owner, traits, wanted } = copy
+  if (isOrphan(copy)) return info
   const isExempt = wanted
     ? has(wanted.flags, flag.noDeadlockWait)
     : has(traits, flag.noDeadlockBlock)

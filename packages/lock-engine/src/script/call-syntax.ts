@@ -22,7 +22,7 @@ export type CallKind = Exclude<EngineCall['kind'], 'query'>
 /** The fields of a call, without its number and those used only by replays and hand-overs. */
 type FieldsOf<Name extends CallKind> = Omit<
   Extract<EngineCall, { kind: Name }>,
-  'kind' | 'call' | 'again' | 'handOver' | 'redeem'
+  'kind' | 'call' | 'again' | 'redeem'
 >
 
 /** A boolean flag that is omitted from the call unless given. */

@@ -101,7 +101,7 @@ export class InheritedOrphans {
     const { takenOver } = resource.tree
     const tree = holders.registry.treeFor(rootOf(key))
     tree.mastery = { master: view.self, takenOver }
-    const { adopted, handOver } = copy.survival ?? {}
+    const { adopted } = copy.survival ?? {}
     const other = masters.adoptions.unconfirmedAdopterOf(copy)
     const lock: HeldLock = {
       number: holders.registry.nextNumber(),
@@ -129,7 +129,7 @@ export class InheritedOrphans {
       grantedCall: 0,
       cancel: undefined,
       unlock: undefined,
-      survival: { orphan: 'sent', adopted: adopted?.from, handOver },
+      survival: { orphan: 'sent', adopted: adopted?.from },
       tally: undefined,
       // The adopter does not know the orphan's new id, so the orphan identifies its adopter to a new master.
       partner: other && { holder: other.holder, lock: other.lock },
@@ -153,7 +153,6 @@ export class InheritedOrphans {
     copy.granted = former.granted
     copy.range = former.range
     copy.token = former.token
-    noteSurvival(copy, { handOver: former.survival?.handOver })
     if (masters.adoptions.isAdopted(former)) masters.adoptions.passOn(former, copy)
     else if (masters.adoptions.replace(former, copy)) this.#finishAdoption(copy)
     else noteSurvival(copy, { orphan: true })

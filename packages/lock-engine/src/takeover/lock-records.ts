@@ -9,7 +9,6 @@ import { defined } from '@holdfast/primitives/internal'
 import type { HeldLock, KnownTree, Pending } from '../holder/lock.ts'
 import { givesUp, leastMode } from '../model/conversion.ts'
 import { flag, has } from '../model/flags.ts'
-import { handOverParamsAt } from '../model/hand-over.ts'
 import { priorityDefault } from '../model/limits.ts'
 import { canWriteValue } from '../model/lock-mode.ts'
 import type { Route } from '../model/route.ts'
@@ -127,7 +126,6 @@ export function lockRecord(lock: HeldLock, route: Route | undefined, now: Instan
     demoted: lock.demoted || undefined,
     unlock: unlockInFlight(lock),
     orphan: survival?.orphan && true,
-    handOver: survival?.handOver && handOverParamsAt(survival.handOver, now),
     adopted: survival?.adopted,
     partner,
     known: value.sequence,

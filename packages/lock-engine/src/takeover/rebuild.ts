@@ -13,7 +13,7 @@ import type { MasterTable } from '../master/master-table.ts'
 import { newCopy } from '../master/new-copy.ts'
 import { noteDemoted, noteOrder } from '../master/pending-call.ts'
 import type { MasterCopy, WantingCopy } from '../master/resource.ts'
-import { noteHandOverAt, noteSurvival } from '../master/survival.ts'
+import { noteSurvival } from '../master/survival.ts'
 import { alternateOf } from '../model/conversion.ts'
 import { isSameLock, type LockId, lockKey } from '../model/lock-id.ts'
 import { canWriteValue } from '../model/lock-mode.ts'
@@ -58,7 +58,6 @@ export function acceptLock(
   if (queued !== undefined) noteOrder(copy, queued.order)
   if (record.demoted === true) noteDemoted(copy)
   if (record.orphan === true) noteSurvival(copy, { orphan: true })
-  noteHandOverAt(copy, record.handOver, master.now)
   if (record.adopted !== undefined) noteSurvival(copy, { adopted: { from: record.adopted } })
   rebuilt.locks.set(copy, { conversion, write: 'due', value, known, unlock, partner })
   rebuilt.known = Math.max(rebuilt.known, known)

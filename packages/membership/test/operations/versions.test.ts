@@ -87,14 +87,15 @@ describe('the version of the protocol', () => {
 
   it('lets no node of 0.4.0 join, and tells it why', () => {
     const world = running()
-    world.crash('c')
-    world.run(5000)
-    const { disk } = world.host('c').sim
-    disk.record = { ...disk.record, view: { ...disk.record.view, protocol: 2 } }
-    const { facts } = world.start('c', { protocols: OF_040 })
-    world.run(5000)
-    const refusal = facts.find(({ fact }) => fact.kind === 'refused')
-    expect(refusal.fact.reason).toMatch(/^c runs Holdfast 0.4.0 or earlier/)
+    expect(replace(world, 'c', OF_040).endedReason).toMatch(/^the cluster speaks version 4/)
+    const reasons: string[] = []
+    world.rule = (_from, _to, message) => {
+      if (message.kind === 'join') Object.assign(message, { speaks: 3 })
+      if (message.kind === 'join-answer') reasons.push(message.reason)
+      return undefined
+    }
+    replace(world, 'c')
+    expect(reasons).toContainEqual(expect.stringMatching(/^c runs Holdfast 0.4.0 or earlier/))
     expect(world.process('a').machine.view.members).toHaveLength(2)
     expect(['a', 'b'].map((node) => world.mayTakeOver(world.process(node)))).toEqual([true, true])
   })

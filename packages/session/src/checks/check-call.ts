@@ -159,7 +159,6 @@ const calls: Shapes<SessionCall> = {
       subtree: isWord<LiteralOf<'unlock', 'subtree'>>({ with: true, below: true }),
       force: isFlag,
       orphan: isFlag,
-      handOver: isShape<{ id: string; forMs: number }>({ id: isOwner, forMs: isCount }, {}),
     },
   ],
   cancel: [numbers, { subtree: isFlag }],

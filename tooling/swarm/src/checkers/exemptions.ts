@@ -84,7 +84,7 @@ export const EXEMPTIONS = {
     'The session ended while the call waited',
     ({ mayLose, exceedsStallTolerance }) => mayLose !== 'nothing' && exceedsStallTolerance,
   ),
-  /** The `redeem` of a ticket that is an orphan, or a query of web locks during a long recovery. */
+  /** A query of web locks during a long recovery. */
   'needed-each-node': when<Faults & { hadFailure: boolean }>(
     'A query gives up on a recovery that failures prolong',
     ({ mayLose, hadFailure }) => mayLose !== 'nothing' && hadFailure,

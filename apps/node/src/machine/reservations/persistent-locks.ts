@@ -350,9 +350,8 @@ function isGrant(event: LockEvent): boolean {
   return event.kind === 'completion' && event.outcome === 'granted'
 }
 
-/** With `handOver` the orphan is a ticket of the old kind, which expires. */
 function makesOrphan(call: LockCall): boolean {
-  return call.kind === 'unlock' && call.orphan === true && call.handOver === undefined
+  return call.kind === 'unlock' && call.orphan === true
 }
 
 /** Notes a call that has completed. */

@@ -6,7 +6,12 @@
  * change. Otherwise a crash would bring back an orphan that a program has purged.
  */
 import { asStale } from '@holdfast/lock-engine'
-import type { SavedSession, SavedValue } from '@holdfast/lock-engine/internal'
+import {
+  claimOfSaved,
+  type SavedLock,
+  type SavedSession,
+  type SavedValue,
+} from '@holdfast/lock-engine/internal'
 import type { AttachedItem } from '@holdfast/membership/internal'
 import type { Program } from '@holdfast/session/internal'
 import type { SessionNumber } from '../model/inputs.ts'
@@ -45,6 +50,8 @@ export class CarriedState {
   readonly programs: Map<SessionNumber, SavedProgram> = new Map()
   /** They stay until the log of reservations has them. */
   reservations: readonly AttachedItem[] = []
+  /** The tickets that releases before 0.4.0 have saved as orphans. They stay as long. */
+  tickets: readonly SavedLock[] = []
   /** `undefined` once no value block here counts as valid. */
   values: Pick<SavedLocks, 'values' | 'hasAllValues'> | undefined
   /** True while something has ended, and no write has begun since. */
@@ -55,16 +62,35 @@ export class CarriedState {
     const add = (one: SavedProgram): unknown =>
       this.programs.set(FIRST_RESTORED + this.programs.size, one)
     for (const { bequests, ...one } of orphans) {
-      if (one.locks.length > 0) add(one)
+      const locks = one.locks.filter(({ handOver }) => handOver === undefined)
+      if (locks.length > 0) add({ ...one, locks })
       if (bequests !== undefined) add({ ...one, locks: [], bequests })
     }
     this.reservations = reservations
+    this.tickets = orphans.flatMap(({ locks }) => locks.filter(({ handOver }) => handOver))
     if (values === undefined && hasAllValues === undefined && this.isEmpty) return
     this.values = { ...(values && { values }), ...(hasAllValues && { hasAllValues }) }
   }
 
   get isEmpty(): boolean {
-    return this.programs.size + this.reservations.length === 0 && this.values === undefined
+    const count = this.programs.size + this.reservations.length + this.tickets.length
+    return count === 0 && this.values === undefined
+  }
+
+  /** The reservations with which a single node begins. Saved ones are older than any log, but tickets were never in one. */
+  reservationsWith(logged: readonly AttachedItem[] = this.reservations): readonly AttachedItem[] {
+    const ids = new Set(logged.map(({ id }) => id))
+    const tickets = this.tickets.flatMap((lock) =>
+      lock.handOver ? { ...lock.handOver, text: claimOfSaved(lock), mayReappear: false } : [],
+    )
+    return [...logged, ...tickets.filter(({ id }) => !ids.has(id))]
+  }
+
+  /** Call this once the log has them. A ticket must leave the disk before it is redeemed, or a crash would revive it. */
+  dropReservations(): void {
+    this.hasShrunk ||= this.tickets.length > 0
+    this.reservations = []
+    this.tickets = []
   }
 
   /** True once writing it again and again has cost enough. The node serves programs by then, so its start is over. */
@@ -75,8 +101,10 @@ export class CarriedState {
   toWrite(): SavedLocks {
     if (this.values === undefined)
       for (const { locks } of this.programs.values()) this.#rewrites += locks.length
+    const orphans = [...this.programs.values()]
+    if (this.tickets.length > 0) orphans.push({ locks: this.tickets })
     return {
-      ...(this.programs.size > 0 && { orphans: [...this.programs.values()] }),
+      ...(orphans.length > 0 && { orphans }),
       ...(this.reservations.length > 0 && { reservations: this.reservations }),
       ...this.values,
     }
@@ -94,6 +122,7 @@ export class CarriedState {
     this.hasShrunk = true
     for (const [session, one] of this.programs) this.programs.set(session, withStaleLocks(one))
     this.reservations = this.reservations.map(withoutValue)
+    this.tickets = this.tickets.map(asStale)
   }
 
   dropAll(): void {
@@ -105,6 +134,7 @@ export class CarriedState {
   clear(): void {
     this.programs.clear()
     this.reservations = []
+    this.tickets = []
     this.values = undefined
   }
 }

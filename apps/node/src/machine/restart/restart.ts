@@ -43,7 +43,7 @@ export class Restart {
     const { record, reservations, sessionManager } = this.#node
     const { carried } = record
     if (!carried.isEmpty && !this.restoring.holdsCalls && reservations.isSynced) {
-      carried.reservations = []
+      carried.dropReservations()
       const { isOver } = this.restoring
       const hasOnlyValues = carried.programs.size === 0
       if (sessionManager.count > 0 || (isOver && hasOnlyValues)) carried.dropValues()

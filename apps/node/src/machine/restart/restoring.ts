@@ -113,6 +113,8 @@ export class Restoring {
       engine.restoreValue(value)
       yield
     }
+    for (const { resource, value } of record.carried.tickets)
+      if (value !== undefined) engine.restoreValue({ resource, value, writers: [] })
     const count = yield* this.#createOrphans([...record.carried.programs])
     record.observe('locks-restored', count + reservations.count)
   }

@@ -6,8 +6,6 @@
  * put a saved EX orphan next to an EX that a client has already reclaimed.
  */
 
-import { noteHandOver } from '../../holder/lock.ts'
-import { handOverFrom } from '../../model/hand-over.ts'
 import { nameOf } from '../../model/resource-key.ts'
 import { emptyValue } from '../../model/value-block.ts'
 import type { Tables } from '../tables.ts'
@@ -23,7 +21,7 @@ export function restoreLock(
   // The client itself remembers the queue position of a waiting request.
   if ('order' in saved) return true
   if (!tables.isOpen) return restoreBeforeOpen(tables, session, saved)
-  const { token, heldMs = 0, value = emptyValue, orphan = false, handOver, ...params } = saved
+  const { token, heldMs = 0, value = emptyValue, orphan = false, ...params } = saved
   tables.holders.calls.restore(session, { ...params, kind: 'request', call: 0, noQueue: true })
   tables.handleOwnMessages()
   const held = tables.holders.registry.lockOf(session, saved.lock)
@@ -35,7 +33,6 @@ export function restoreLock(
   tables.masters.restoreGrant(copy, kept, value)
   held.grantedAt -= heldMs
   copy.since -= heldMs
-  if (handOver !== undefined) noteHandOver(held, handOverFrom(handOver, tables.now))
   if (!orphan) return true
   tables.holders.calls.leaveAsOrphan(held)
   tables.handleOwnMessages()
@@ -44,11 +41,10 @@ export function restoreLock(
 
 /** Clients reclaim their locks before the tables open, so the saved ones come back in the same way. */
 function restoreBeforeOpen(tables: Tables, session: number, saved: SavedLock): boolean {
-  const { value = emptyValue, useValue: _, orphan: __, handOver, ...entry } = saved
+  const { value = emptyValue, useValue: _, orphan: __, ...entry } = saved
   const held = tables.reclaims.holder.restore(session, { ...entry, noted: value })
   tables.handleOwnMessages()
   if (held?.isReclaiming !== false) return false
-  if (handOver !== undefined) noteHandOver(held, handOverFrom(handOver, tables.now))
   restoreValue(tables, { resource: nameOf(held.key), value, writers: [] })
   return true
 }

@@ -11,7 +11,6 @@ import type { HeldLock } from '../../holder/lock.ts'
 import { stayingAsOrphans } from '../../holder/subtree.ts'
 import type { MasterCopy } from '../../master/resource.ts'
 import { flag, has } from '../../model/flags.ts'
-import { handOverParamsAt } from '../../model/hand-over.ts'
 import { nameOf } from '../../model/resource-key.ts'
 import { emptyValue } from '../../model/value-block.ts'
 import { wholeMs } from '../../services/lock-times.ts'
@@ -72,8 +71,7 @@ function withCopies({ masters, view }: Tables, all: readonly HeldLock[]): Locks 
 /** A character takes up to two bytes in a name, and up to three in an owner. */
 function bytesOf(locks: Locks): number {
   let bytes = 0
-  for (const [{ key, owner = '', survival }, { resource }] of locks) {
-    if (survival?.handOver !== undefined) bytes += savedFieldBytes
+  for (const [{ key, owner = '' }, { resource }] of locks) {
     bytes += savedFieldBytes + 2 * key.length + 3 * owner.length + resource.value.bytes.length
   }
   return bytes
@@ -92,7 +90,6 @@ function savedLock({ now }: Tables, held: HeldLock, copy: MasterCopy, locks: Loc
     range,
     useValue: held.value.block !== undefined,
     token,
-    handOver: held.survival?.handOver && handOverParamsAt(held.survival.handOver, now),
     heldMs: wholeMs(now, held.grantedAt),
     value: resource.value === emptyValue ? undefined : resource.value,
   })

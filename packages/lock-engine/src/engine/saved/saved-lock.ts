@@ -2,6 +2,7 @@
 
 import {
   type Check,
+  defined,
   hasShape,
   isFlag,
   isListOf,
@@ -10,12 +11,14 @@ import {
   isToken,
   isUint,
 } from '@holdfast/primitives/internal'
-import { type HandOverParams, isHandOverParams } from '../../model/hand-over.ts'
 import { levelsMax, nameBytesMax } from '../../model/limits.ts'
+import { rankOf } from '../../model/lock-mode.ts'
 import type { LockCall, ResourceName, SpaceAttributes, ValueBlock } from '../../model/messages.ts'
 import { isRange } from '../../model/range.ts'
+import { type HandOverParams, isHandOverParams } from '../../model/reservation.ts'
 import { emptyValue, invalidated } from '../../model/value-block.ts'
 import { isMode, isOwner, isPriority, isValue } from '../../protocol/lock-messages.ts'
+import { type ReservedClaim, textOfRange } from '../../protocol/reserved-claim.ts'
 import type { WriterName } from '../../protocol/transfer.ts'
 import type { SavedSpace } from '../../spaces/spaces.ts'
 
@@ -40,7 +43,7 @@ export interface SavedLock extends Pick<Request, LockFields | Traits> {
   readonly value?: ValueBlock
   /** The session orphaned this lock, and is still open. */
   readonly orphan?: boolean
-  /** Downtime does not count against the TTL. */
+  /** Releases before 0.4.0 saved a ticket as such a lock. It is restored as a reservation: see `claimOfSaved`. */
   readonly handOver?: HandOverParams
 }
 
@@ -75,6 +78,20 @@ export interface SavedValue {
 /** The same lock, after its resource may have had other holders. It gets a new token, and its value is not valid. */
 export function asStale({ token: _, ...lock }: SavedLock): SavedLock {
   return { ...lock, value: invalidated(lock.value ?? emptyValue) }
+}
+
+/** The text of a reservation that takes the place of this lock. */
+export function claimOfSaved({ resource, mode, range, owner, priority, value }: SavedLock): string {
+  const excludesWriters = rankOf(mode) > rankOf('CR') && (range ?? owner) === undefined
+  const claim = defined<ReservedClaim>({
+    ...resource,
+    mode,
+    range: textOfRange(range),
+    owner,
+    priority,
+    value: excludesWriters && value?.valid ? String.fromCharCode(...value.bytes) : undefined,
+  })
+  return JSON.stringify(claim)
 }
 
 const isName = isText(nameBytesMax)

@@ -29,8 +29,8 @@ interface Context {
   readonly membership: Membership
   readonly outbox: Outbox
   readonly disk: Disk
-  /** What a single node of 0.4.0 has saved in its record. */
-  saved(): readonly AttachedItem[]
+  /** Adds what a single node has saved in its record before 0.5.0. `logged`: absent without a log. */
+  withSaved(logged: readonly AttachedItem[] | undefined): readonly AttachedItem[]
 }
 
 interface Loading {
@@ -100,7 +100,7 @@ export class VoterLog {
 
   /** Uses the newest view, because the voters of an earlier one may have left. */
   #load(now: Instant): readonly AttachedItem[] | undefined {
-    const { membership, self, saved } = this.#node
+    const { membership, self, withSaved } = this.#node
     const { view } = membership
     if (view === undefined) return undefined
     // Nothing precedes the first view of a new cluster.
@@ -111,8 +111,9 @@ export class VoterLog {
     }
     const loading = this.#loading
     if (loading.items === undefined && loading.reader.awaited() === undefined) {
+      const logged = loading.reader.items()
       // Another voter could have granted the saved locks since.
-      loading.items = loading.reader.items() ?? (isAlone(view, self.node) ? saved() : [])
+      loading.items = isAlone(view, self.node) ? withSaved(logged) : (logged ?? [])
       this.#begin(view, loading.items, 0, now)
     }
     return this.#writer?.stored() === undefined ? undefined : loading.items // X5

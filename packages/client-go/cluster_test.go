@@ -246,7 +246,6 @@ func TestAnOperatorSeesALockAndTakesIt(t *testing.T) {
 	client := connected(t, &Config{Name: "billing"})
 	lock := take(t, client, &Options{Label: "the nightly run"})
 	other := ask(background, client, t.Name()+"/other", nil).granted(t)
-	must(t, lock.BackUp(background))
 	shown := operate(t, "show", t.Name(), "--json")
 	for _, word := range []string{"billing", "the nightly run", strconv.Itoa(os.Getpid())} {
 		if !strings.Contains(shown, word) {

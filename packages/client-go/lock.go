@@ -93,27 +93,6 @@ func (l *Lock) WantedRange() Range {
 	return l.wanted
 }
 
-// BackUp returns nil when the lock would survive the crash of its node.
-// Only a single-node cluster needs this call.
-func (l *Lock) BackUp(ctx context.Context) error {
-	l.conn.mu.Lock()
-	result := l.conn.start(&message{Kind: "back-up", nest: l.nest}, func(r *reply) error {
-		switch r.Outcome {
-		case "done":
-			return nil
-		case "denied":
-			return fmt.Errorf("%w: the node could not store the locks", ErrRefused)
-		}
-		return r.failure()
-	})
-	l.conn.mu.Unlock()
-	err := await(ctx, result)
-	if err == nil {
-		err = l.state()
-	}
-	return describe("back up", l.name, err)
-}
-
 // Unlock gives the lock back, and returns when others can have it. An error
 // that matches [ErrLost] says that the work may have lacked its protection.
 // The context limits only the wait: the lock goes back even if it has ended.

@@ -97,11 +97,10 @@ def test_ranges(name):
 def test_an_unlocked_lock_is_not_trusted(name):
     block = lock(name)
     with block as held:
-        assert held.back_up(PATIENCE)
         held.unlock()
         held.unlock()
         assert attempt(name) == "granted"
-    for late in (held.check, held.back_up, lambda: held.convert("NL")):
+    for late in (held.check, lambda: held.convert("NL")):
         with pytest.raises(LockLost, match="is unlocked"):
             late()
     with pytest.raises(RuntimeError, match="one for each block"), block:

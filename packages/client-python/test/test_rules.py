@@ -242,7 +242,7 @@ def test_no_thread_passes_a_check_after_the_block(holder):
     def leave():
         block.lock.__exit__(None, None, None)
         held = block.held
-        for late in (held.check, held.back_up, lambda: held.unlock(value=b"a")):
+        for late in (held.check, lambda: held.unlock(value=b"a")):
             with pytest.raises(LockLost, match="is unlocked"):
                 late()
 

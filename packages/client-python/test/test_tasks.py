@@ -38,7 +38,6 @@ def test_calls(name):
 
     async def main():
         async with lock(name, on_blocking=give_way) as writer:
-            assert await writer.back_up(PATIENCE)
             async with lock(name, mode="PR", use_value=True) as reader:
                 assert reader.value == b"PR"
                 with pytest.raises(LockBusy):

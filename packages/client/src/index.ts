@@ -65,7 +65,6 @@ export {
   type RedeemOptions,
   redeem,
 } from './hand-over/hand-over.ts'
-export type { BackUpOptions } from './lock/back-up.ts'
 export type { LockspaceDefaults } from './lock/defaults.ts'
 export type {
   CancelFlags,

@@ -21,7 +21,7 @@ import type { TlsSettings } from '@holdfast/transport-ws/internal'
 import type { ClusterView } from './view.ts'
 
 /** How a process joins its cluster. Give `store` or `peers`. */
-export interface JoinOptions extends StoreOptions {
+export interface JoinOptions extends Omit<StoreOptions, 'servesClients'> {
   /** The store in which the members agree, such as `postgres(url)`. Nothing else is needed then. */
   readonly store?: Store
   /** Without a store: the other initial voters. Each needs a `name`, a `listen.port` and the `peerToken`. With none, it only joins. */

@@ -3,6 +3,7 @@
  * @module
  */
 
+export { NO_EXTENSIONS } from './by-store/extension-note.ts'
 export { evictionOf } from './by-store/shared-waits.ts'
 export type { FoundAnewOptions, FoundedAnew } from './by-voters/found-anew.ts'
 export type {

@@ -258,6 +258,7 @@ function take(state: State, input: MembershipInput): void {
       onLeave(state, input.permanent ?? false)
       break
     case 'handed-over':
+      state.life.leavesNoExtensions = input.noExtensions === true
       onHandedOver(state)
       break
     case 'hand-over':

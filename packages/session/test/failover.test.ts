@@ -65,9 +65,8 @@ describe('the session looks for another node', () => {
   test('not at a node that has not attached the session', () => {
     const session = holding({ canMove: false })
     session.event(1, LEAVING)
-    session.call({ kind: 'save' })
     session.cut(1)
-    expect(session.take()).toEqual(['tell leaving', 'tell refused', 'ended'])
+    expect(session.take()).toEqual(['tell leaving', 'ended'])
   })
 
   test('with pauses when each route ends at once', () => {
@@ -269,34 +268,8 @@ describe('the spare', () => {
   })
 })
 
-describe('save', () => {
-  test('is answered when the spare is open, and refused when no node takes one', () => {
-    const [lucky, alone] = [holding(), holding()]
-    for (const session of [lucky, alone]) session.call({ kind: 'save' })
-    lucky.dialed(2)
-    lucky.pong(2)
-    alone.put({ kind: 'not-dialed', goesOn: true })
-    expect([lucky.take(), alone.take()]).toEqual([
-      ['dial', '2 spare', 'tell saved'],
-      ['dial', 'tell refused'],
-    ])
-  })
-
-  test('at a node that is alone lets the session wait for the next start, and ask again there', () => {
-    const session = holding({ saves: true })
-    const { call } = session.call({ kind: 'save' })
-    session.event(1, { kind: 'saved', call, keptMs: 10_000 })
-    session.cut(1)
-    session.pass(8_000)
-    session.dialed(2, 'n1')
-    session.promise(2)
-    expect(session.take()).toEqual([
-      ...['1 save', 'tell saved', 'tell moving', 'dial', '2 introduce', '2 attach', '2 save'],
-      ...['new promise', 'tell moving', '2 confirm'],
-    ])
-  })
-
-  test('is not needed before an orderly stop, whose lease counts from the last answered ping', () => {
+describe('a single node', () => {
+  test('that stops in order grants a last lease, which counts from the last answered ping', () => {
     const session = holding()
     session.pass(1_000)
     session.event(1, { kind: 'closed', reason: 'node-stopped', keptMs: 5_000 })

@@ -165,15 +165,16 @@ test('locks survive when their node is killed, and a second later the next one',
   await expectKept()
 })
 
-test('the crash of a node that is alone spares only the locks that asked for it', async () => {
-  await using cluster = await launchPlayCluster({ nodes: 1 })
+test('the crash of a node that is alone spares all locks with a session timeout', async () => {
+  await using cluster = await launchPlayCluster({ nodes: 1, flags: ['--session-timeout-ms=10000'] })
+  await using without = await cluster.connect(0, { sessionTimeoutMs: 0 })
   await using plain = await cluster.connect()
-  await using asking = await cluster.connect()
-  await using first = await cluster.connect(0, { backUpFirst: true })
+  await using other = await cluster.connect()
   const locks = await Promise.all(
-    [plain, asking, first].map((one, at) => one.lockspace(SPACE).acquire(`lock-${at}`)),
+    [without, plain, other].map((one, at) => one.lockspace(SPACE).acquire(`lock-${at}`)),
   )
-  expect(await locks[1]?.backUp()).toBe(true)
+  // A slow disk may have the sessions only after their grants.
+  await delay(1_000)
   // The second crash shows that the next start keeps the list.
   for (const pauseMs of [0, 2_000]) {
     await delay(pauseMs)

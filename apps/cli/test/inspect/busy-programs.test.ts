@@ -98,7 +98,7 @@ test('`release` does not end a silent program that has locks in another branch',
 })
 
 test.each(['its id', 'a branch'])('`end-session` by %s waits for all branches', async (how) => {
-  const { cluster, holdAt } = await busyProgram(how, { outliveMs: 6_000 })
+  const { cluster, holdAt } = await busyProgram(how, { sessionTimeoutMs: 6_000 })
   const [near, far] = [await holdAt('n2'), await holdAt('n3')]
   const { id } = (await Array.fromAsync(cluster.sessions())).find((one) => one.program.name === how)
   deafen()

@@ -100,7 +100,7 @@ test('a leave that finds nobody to hand over to is bounded', async () => {
 
 /** A daemon whose shutdown will wait for the lease of a holder that is stopped. */
 async function leavingDaemon() {
-  const flags = ['--timing=wan', '--restart-ms=0', '--quick-start', '--shutdown-timeout-ms=600000']
+  const flags = ['--timing=wan', '--quick-start', '--shutdown-timeout-ms=600000']
   const running = daemon(['--name', 'n1', ...flags])
   await running.said('is active')
   const address = /listens at (\S+)/.exec(running.stdout())?.[1] ?? ''

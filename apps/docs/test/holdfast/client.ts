@@ -3,7 +3,6 @@ export type {
   AcquireOrphanOptions,
   AcquireTrace,
   AdoptOptions,
-  BackUpOptions,
   CancelFlags,
   Cluster,
   Completion,

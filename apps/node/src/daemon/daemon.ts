@@ -178,7 +178,6 @@ async function optionsOf(settings: NodeSettings): Promise<NodeOptions> {
     dataDir,
     limits: {
       sessionLeaseMs: settings.sessionLeaseMs,
-      restartMs: settings.restartMs,
       ...(locksMax === undefined ? {} : { locksMax }),
     },
     timing,

@@ -73,7 +73,6 @@ export interface TlsSettings {
 /** Runtime limits and logging. */
 interface RunSettings {
   readonly sessionLeaseMs: number
-  readonly restartMs: number
   readonly locksMax?: number
   readonly log: 'text' | 'json'
   readonly logLevel: Level

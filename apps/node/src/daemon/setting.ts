@@ -15,7 +15,6 @@ import {
 import * as z from 'zod'
 import {
   flag,
-  limitFields,
   oneOf,
   optionFields,
   peerSchema,
@@ -272,13 +271,6 @@ export const settings: readonly Setting[] = [
     defaultValue: 10_000,
   },
   {
-    key: 'restartMs',
-    about:
-      'how long programs keep their locks while a node without peers restarts, ms (default 10000)',
-    ...millis(limitFields.restartMs),
-    defaultValue: 10_000,
-  },
-  {
     key: 'shutdownTimeoutMs',
     about: 'how long a graceful shutdown may take unless locks are still moving, ms (default 5000)',
     ...millis(whole(0, 600_000)),
@@ -359,6 +351,7 @@ export const REMOVED_SETTINGS: ReadonlyMap<string, keyof NodeSettings | undefine
   ['spareClientToken', 'secondaryClientToken'],
   ['sparePeerToken', 'secondaryPeerToken'],
   ['graceMs', 'sessionTimeoutMs'],
+  ['restartMs', undefined],
   ['skipRehearsal', undefined],
 ])
 

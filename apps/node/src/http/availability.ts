@@ -85,9 +85,9 @@ export class Availability {
   }
 
   /** True when the takeover takes clearly longer than that of a minority, which waits out one lease. */
-  isTakeoverSlow({ store }: NodeStatus, { promiseMs, graceMs = 0 }: MembershipTiming): boolean {
+  isTakeoverSlow({ store }: NodeStatus, { promiseMs }: MembershipTiming): boolean {
     if (this.#inactiveSince === undefined) return false
-    return this.#now() - this.#inactiveSince + (store?.waitMs ?? 0) > 2 * (promiseMs + graceMs)
+    return this.#now() - this.#inactiveSince + (store?.waitMs ?? 0) > 2 * promiseMs
   }
 
   /** The longest pause that goes on, or has ended recently. */

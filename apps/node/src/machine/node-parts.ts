@@ -1,6 +1,7 @@
 /** Creates the node's components and wires them together. `node-machine.ts` feeds them inputs. */
 import type { LockEngine } from '@holdfast/lock-engine'
-import { createMembership, type Membership, ORDERED_PROMISE_MAX } from '@holdfast/membership'
+import { createMembership, type Membership } from '@holdfast/membership'
+import { NO_EXTENSIONS } from '@holdfast/membership/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { NodeStatus } from '@holdfast/session/internal'
 import { LockLayer, type SessionOutput } from './locks/lock-layer.ts'
@@ -19,6 +20,7 @@ import { createOutbox, type Outbox } from './peers/outbox.ts'
 import { VoterLog } from './reservations/log/voter-log.ts'
 import { PersistentLocks } from './reservations/persistent-locks.ts'
 import { takeReservationCall } from './reservations/reservation-calls.ts'
+import { ExtensionNote } from './restart/extension-note.ts'
 import { Restart } from './restart/restart.ts'
 import { SavedRecord } from './restart/saved-record.ts'
 import { Routes } from './routes/routes.ts'
@@ -34,6 +36,7 @@ export class NodeParts {
   readonly record: SavedRecord
   readonly membership: Membership
   readonly adminCommands: AdminCommands
+  readonly note: ExtensionNote
   readonly routes: Routes
   readonly log: VoterLog
   readonly locks: LockLayer
@@ -53,12 +56,20 @@ export class NodeParts {
     this.self = options.membership.self
     const record = new SavedRecord(options.membership.record, this.outbox)
     this.record = record
-    this.membership = createMembership({ ...options.membership, record: record.membership })
+    this.membership = createMembership({
+      ...options.membership,
+      self: {
+        ...options.membership.self,
+        ...(options.membership.store && { data: NO_EXTENSIONS }),
+      },
+      record: record.membership,
+    })
     const { storeName } = roleOf(options)
     this.threat = (now) => storeOutageReason(this.membership, storeName(), now)
     this.adminCommands = new AdminCommands(this.membership, this.outbox)
+    this.note = new ExtensionNote(this.membership, record)
     this.routes = this.#createRoutes()
-    this.routes.registry.wasClean = options.quickStart === true && record.isClean
+    this.routes.registry.wasClean = record.hasNote
     this.log = new VoterLog({
       self: options.membership.self,
       membership: this.membership,
@@ -77,6 +88,7 @@ export class NodeParts {
       record,
       sessionManager: this.sessionManager,
       routes: this.routes,
+      note: this.note,
       keptMs,
     }
     const stays = (): boolean => this.isActing && !this.shutdown.times.underWay
@@ -149,6 +161,7 @@ export class NodeParts {
     return new Routes({
       self: this.self.node,
       membership: this.membership,
+      note: this.note,
       awaitsClients: () => !this.restart.restoring.isOver,
       send: (to, message, now) => this.locks.send(to, message, now),
       observe: (fact) => this.outbox.observe(fact),
@@ -174,8 +187,9 @@ export class NodeParts {
       authorityMs: (now) => this.#authorityMs(now),
       threat: this.threat,
       saves,
-      save: (id, onEnd, now) => this.restart.list.ask(id, onEnd, now),
-      maxExtendedMs: (now) => (this.record.isClean ? 0 : this.shutdown.maxLeaseMs(now)), // T8
+      isSaved: (id) => this.restart.list.has(id),
+      note: this.note,
+      maxExtendedMs: (now) => this.shutdown.maxLeaseMs(now),
       extendOnDisk: (route, forMs, onSaved, now) =>
         this.restart.list.extend(route, forMs, onSaved, now),
       execute: (session, call, now) => this.persistentLocks.call(session, call, now),
@@ -184,7 +198,6 @@ export class NodeParts {
       idOf,
       routes: this.routes,
       membership: this.membership,
-      availableLeaseMs: (id, now) => this.#availableLeaseMs(id, now),
       mayMove: (now) => this.shutdown.mayMove(now),
       awaitsSessions: () => this.restart.restoring.awaited.size > 0,
       onServing: (id) => this.restart.restoring.awaited.delete(id),
@@ -249,22 +262,6 @@ export class NodeParts {
       this.routes.barrier.isEstablished && isAlone(this.membership.view, this.self.node)
     if (mayRestore) restoring.restoreNext(now)
     return mayRestore
-  }
-
-  /**
-   * The longest lease available to this session. The grace period never extends it past
-   * `ORDERED_PROMISE_MAX`, which is all that a newly bootstrapped cluster waits.
-   */
-  #availableLeaseMs(id: string, now: Instant): Millis {
-    if (this.#authorityMs(now) === 0) return 0
-    const { timing } = this.membership
-    const leaseMs = this.membership.leaseRemaining(now)
-    const withGraceMs = Math.min(
-      leaseMs + (timing.graceMs ?? 0),
-      Math.max(leaseMs, ORDERED_PROMISE_MAX),
-    )
-    const listedMs = this.restart.list.promiseMs(id, now)
-    return Math.min(Math.max(withGraceMs, listedMs), this.shutdown.maxLeaseMs(now))
   }
 
   #authorityMs(now: Instant): Millis {

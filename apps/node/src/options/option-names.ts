@@ -22,7 +22,7 @@ export const OF_NODE: OptionNames = optionNames(
     tls: OF_TLS,
     timing: optionNames(`heartbeatMs suspectMs promiseMs rho guardMs electionMs batchMs installMs
       retryMs notesMs graceMs sessionTimeoutMs`),
-    limits: optionNames(`sessionLeaseMs drainMs restartMs sessionsMax locksMax heldCallsMax
+    limits: optionNames(`sessionLeaseMs drainMs sessionsMax locksMax heldCallsMax
       reportedLocksMax sessionCallsMax channelsMax clientUnreadMax allUnreadMax`),
     clientLimits: optionNamesOf(isClientLimits),
   },

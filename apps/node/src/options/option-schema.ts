@@ -4,7 +4,6 @@
  * requires no peer certificates. Each schema's description lists the valid values, phrased to follow "must
  * be".
  */
-import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import { TIMINGS } from '@holdfast/membership/internal'
 import { isNodeName, option } from '@holdfast/primitives/internal'
 import { CLIENT_LIMITS } from '@holdfast/session'
@@ -54,10 +53,9 @@ export const tlsSchema: z.ZodType = z.strictObject({
   ca: pem.optional(),
 } satisfies Fields<NodeTls>)
 
-export const limitFields: Fields<NonNullable<NodeOptions['limits']>> = {
+const limitFields: Fields<NonNullable<NodeOptions['limits']>> = {
   sessionLeaseMs: whole(1, 3_600_000),
   drainMs: amount,
-  restartMs: whole(0, ORDERED_PROMISE_MAX),
   sessionsMax: amount,
   locksMax: amount,
   heldCallsMax: amount,

@@ -39,9 +39,9 @@ export async function bootstrapDelayMs(options: NodeOptions): Promise<Millis> {
  * cannot store them.
  */
 async function mayMissClients(options: NodeOptions): Promise<boolean> {
-  const { listen, socketPath, dataDir, limits } = options
+  const { listen, socketPath, dataDir } = options
   if (listen?.port === 0) return socketPath !== undefined
-  if (dataDir === undefined || limits?.restartMs === 0) return true
+  if (dataDir === undefined) return true
   if (await wasAlive(listen?.port ?? 7_400)) return true
   return !(await canWriteRestartFiles()) || (await loopbackMarksKeptMs()) < ORDERED_PROMISE_MAX
 }

@@ -181,7 +181,6 @@ export class RunningIncarnation {
       storeName: options.store?.description,
       storePlace: () => options.store?.place?.(),
       markedAt: this.#parts.markedAt,
-      quickStart: options.quickStart,
       isDiskless: isDiskless(options),
       timeOfDay: timeOfDay(),
       release: releaseOfNode(),

@@ -7,18 +7,19 @@ import { defined } from '@holdfast/primitives/internal'
 import { admitsPeers, timingOf } from '../options/check-options.ts'
 import type { NodeOptions, StoreNodeOptions } from '../options/options.ts'
 
-/** What the daemon and `embed` assume where `createNode` does not. Unlike an option, it cannot conflict with a cluster. */
-export type DaemonDefaults = Pick<MembershipOptions, 'defaultSessionTimeoutMs'>
+/** What a node assumes. Unlike an option, it cannot conflict with a cluster. */
+export type DaemonDefaults = Pick<MembershipOptions, 'defaultSessionTimeoutMs'> &
+  Pick<StoreOptions, 'servesClients'>
 
-export const SERVING_DEFAULTS: DaemonDefaults = { defaultSessionTimeoutMs: 10_000 }
+export const SERVING_DEFAULTS: DaemonDefaults = { servesClients: true }
 
-/** Only other programs gain by the session timeout, and it delays the start of a new cluster on a store. */
+const SESSION_TIMEOUT_MS: Millis = 10_000
+
+/** This matters only to a node that cannot know what its store has lost: see `StoreOptions`. */
 export function embedDefaults(options: NodeOptions | StoreNodeOptions): DaemonDefaults {
-  const { clientToken, accessFile, socketPath, store, listen } = options
-  // Without a store the default port is fixed.
-  const hasFixedPort = listen?.port === undefined ? store === undefined : listen.port !== 0
-  const servesOthers = hasFixedPort || (clientToken ?? accessFile ?? socketPath) !== undefined
-  return servesOthers ? SERVING_DEFAULTS : {}
+  const { clientToken, accessFile, socketPath, listen } = options
+  const hasFixedPort = (listen?.port ?? 0) !== 0
+  return { servesClients: hasFixedPort || (clientToken ?? accessFile ?? socketPath) !== undefined }
 }
 
 /** The per-incarnation values that supplement the node's options. */
@@ -46,14 +47,19 @@ export function membershipOptions(
     fencing: options.fence !== undefined,
     timing: timingOf(options),
     sessionTimeoutMs: options.sessionTimeoutMs,
-    defaultSessionTimeoutMs: options.defaultSessionTimeoutMs,
+    defaultSessionTimeoutMs: options.defaultSessionTimeoutMs ?? SESSION_TIMEOUT_MS,
   }
   if (options.store !== undefined) {
     const { outageMs = options.store.defaultOutageMs, aloneMs, exclusiveName, quickStart } = options
     return defined<MembershipOptions>({
       ...always,
       self: { ...self, votes: 0 },
-      store: defined<StoreOptions>({ outageMs, aloneMs, exclusiveName }),
+      store: defined<StoreOptions>({
+        outageMs,
+        aloneMs,
+        exclusiveName,
+        servesClients: options.servesClients,
+      }),
       genesis: [],
       seeds: [],
       inMemory: true,

@@ -28,11 +28,6 @@ test.each([
   expect(await pairs(cluster, namesOf('after'))).toContain('n3')
 })
 
-test('a program whose outliveMs is too short for a failover uses no branch', async () => {
-  const cluster = await connectTo(0, { outliveMs: 999 })
-  expect(await pairs(cluster, namesOf('short', 400))).toEqual(['n1'])
-})
-
 test('a program with one address goes on to another node when its own gives no lease', async () => {
   let refusing: unknown
   vi.spyOn(FirstLeases.prototype, 'admits').mockImplementation(function () {

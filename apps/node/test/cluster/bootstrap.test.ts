@@ -162,7 +162,6 @@ test.concurrent('a new cluster grants no lock that a client of its hung predeces
 test.concurrent.for([
   ['without a data directory', () => ({})],
   ['on an empty directory', (dataDir) => ({ dataDir })],
-  ['that saves no sessions', (dataDir) => ({ dataDir, limits: { restartMs: 0 } })],
   ['on a socket', (folder) => ({ listen: { port: 0 }, socketPath: `${folder}.sock` })],
 ])('a node %s waits for the clients of its killed predecessor', async ([, more], context) => {
   const folder = await folderOfTest(context)

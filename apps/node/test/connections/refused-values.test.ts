@@ -24,7 +24,7 @@ test.each([
   [{ sessionTimeoutMs: 60_000 }, 'sessionTimeoutMs: 60000 must be a number of ms from 0 to 10,000'],
   [{ sessionTimeoutMs: Infinity }, 'sessionTimeoutMs: Infinity must'],
   [{ sessionTimeoutMs: 5_000, reconnect: false }, 'reconnect: false'],
-  [{ sessionTimeoutMs: 5_000, outliveMs: 4_000 }, 'outliveMs'],
+  [{ backUpFirst: true }, 'backUpFirst'],
   [{ outliveMs: 50 }, 'outliveMs: 50 must'],
   [{ outliveMs: 60_000 }, 'outliveMs: 60000 must'],
 ])('connect and createClient refuse %o', async (given, words) => {

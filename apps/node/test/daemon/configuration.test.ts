@@ -42,7 +42,6 @@ describe('configuration', () => {
         permanent: false,
         join: false,
         quickStart: false,
-        restartMs: 10_000,
         sessionLeaseMs: 10_000,
         shutdownTimeoutMs: 5_000,
         httpHost: '127.0.0.1',

@@ -24,9 +24,9 @@ describe.each(Object.entries(sources))('in the %s', (_, source) => {
     expect(faults[0]).not.toContain('secret')
   })
 
-  test('skipRehearsal stops the node', () => {
-    const { faults } = read(source({ skipRehearsal: true }))
-    expect(faults).toEqual([expect.stringMatching(/^skipRehearsal: .*remove it$/)])
+  test.each(['skipRehearsal', 'restartMs'])('%s stops the node', (old) => {
+    const { faults } = read(source({ [old]: true }))
+    expect(faults).toEqual([expect.stringMatching(`^${old}: .*remove it$`)])
   })
 })
 

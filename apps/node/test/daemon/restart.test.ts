@@ -107,7 +107,7 @@ test.concurrent.for([0, 60_000])(
 test.concurrent('a lock is lost before its saved time ends, and is granted again only after that', {
   tags: 'slow',
 }, async () => {
-  await using node = await machine({ restartMs: 4_000 })
+  await using node = await machine()
   const holder = await node.connect()
   const lock = await holder.lockspace('restart').acquire('a')
   const lost = once(lock.signal, 'abort')
@@ -118,7 +118,7 @@ test.concurrent('a lock is lost before its saved time ends, and is granted again
   await node.start()
   await using next = await node.connect()
   await next.lockspace('restart').request('a', () => undefined)
-  expect(performance.now() - startedAt).toBeGreaterThan(4_000)
+  expect(performance.now() - startedAt).toBeGreaterThan(10_000)
 })
 
 test.concurrent('a start on an empty folder waits for the programs of the last start', async () => {

@@ -29,11 +29,11 @@ test.each([
 })
 
 test.for([
-  [{}, 'wan'],
+  [{}, 'wan sessionTimeoutMs=10000'],
   [{ clientToken: 'a-token-for-the-clients' }, 'wan sessionTimeoutMs=10000'],
   [{ clientToken: 'a-token-for-the-clients', sessionTimeoutMs: 0 }, 'wan'],
   [{ isFixed: true, thread: false }, 'wan sessionTimeoutMs=10000'],
-])('only a replica for other programs has the session timeout: %j', async ([given, timing]) => {
+])('neither a port nor a token changes the session timeout: %j', async ([given, timing]) => {
   const { isFixed, ...options } = given
   const listen = { port: isFixed ? await getPort() : 0 }
   const cluster = await start(await newStore(), { ...options, listen })

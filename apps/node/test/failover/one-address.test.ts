@@ -59,8 +59,6 @@ test.each([0, 60_000])(
     next = [0, 0, 2]
     for (const cut of cuts) cut()
     await expect.poll(() => cluster.node).toBe('n3')
-    next = [2, 0, 1]
-    await expect.poll(() => lock.backUp()).toBe(true)
     await lock.unlock()
   },
 )

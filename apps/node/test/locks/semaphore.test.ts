@@ -38,7 +38,6 @@ test.each([1, 2])('permits and the order outlast node %i', { tags: 'slow' }, asy
     calls.push(pool.request({ weight }, () => order.push(place)))
     await expect.poll(count).toBe(8 + calls.length)
   }
-  expect(await held[0].backUp()).toBe(true)
   await nodes[leaver].leave()
   await expect.poll(count).toBe(12)
   expect(

@@ -46,7 +46,7 @@ test('a cycle over three nodes has one victim, also with a thread and with trace
   const [channel, handlers] = [tracingChannel('holdfast:acquire'), { start: () => undefined }]
   channel.subscribe(handlers)
   onTestFinished(() => void channel.unsubscribe(handlers))
-  const options = [{ backUpFirst: true }, {}, { ...ON, mayBlockMs: 60_000 }]
+  const options = [{}, {}, { ...ON, mayBlockMs: 60_000 }]
   const programs = await Promise.all(
     nodes.map(({ address }, at) => connectTo(address, options[at])),
   )

@@ -1,4 +1,5 @@
 /** Locks survive the restart of a single-node cluster. The names K1 to K6 are those of `restart/saved-record.ts`. */
+import { TIMING_DEFAULT } from '@holdfast/membership'
 import type { Recovery } from '@holdfast/recovery'
 import { expect, test, vi } from 'vitest'
 import { MachineCluster, type StartOptions } from './cluster.ts'
@@ -10,8 +11,9 @@ const bytes = Uint8Array.of(7)
 const conversion = { kind: 'convert', lock: 1, noQueue: false, queueFair: false, useValue: true }
 
 /** A program has written a value, and holds the lock in PR. */
-function held(options: StartOptions = {}, outliveMs = 0) {
-  const cluster = new MachineCluster(['n1'])
+function held(options: StartOptions = {}, outliveMs = 0, sessionTimeoutMs = 0) {
+  const timing = { ...TIMING_DEFAULT, ...(sessionTimeoutMs > 0 && { sessionTimeoutMs }) }
+  const cluster = new MachineCluster(['n1'], {}, { timing })
   cluster.start('n1', options)
   cluster.ready()
   const holder = new Program(cluster, ['n1'], outliveMs)
@@ -55,7 +57,9 @@ function look(cluster: MachineCluster, mode: string) {
   return answer
 }
 
-/** Returns the kind of the answer to `lock.backUp()`. */
+const withTimeout = () => held({}, 10_000, 10_000)
+
+/** The kind of the answer that a client of 0.5.0 gets to its call `save`. */
 const save = (program: Program) => program.await(program.call({ kind: 'save' }))?.kind
 
 function orphansIn(cluster: MachineCluster): number {
@@ -415,9 +419,9 @@ test('an operator cannot revoke a session while the disk writes the list', () =>
 test.each([
   [true, 'denied'],
   [false, 'granted'],
-])('a program has asked for a save: %s, so after a crash a rival is %s', (asks, outcome) => {
-  const { cluster, holder } = held()
-  if (asks) expect(save(holder)).toBe('saved')
+])('with a session timeout: %s, so after a crash a rival is %s', (asks, outcome) => {
+  const { cluster, holder } = asks ? withTimeout() : held()
+  expect(save(holder)).toBe(asks ? 'saved' : 'refused')
   for (const _ of [1, 2]) {
     startAgain(cluster)
     expect(look(cluster, 'EX')?.outcome).toBe(outcome)
@@ -427,8 +431,7 @@ test.each([
 })
 
 test('the list forgets a session when it closes, or when its promise has expired', () => {
-  const [closed, silent] = [held(), held()]
-  for (const { holder } of [closed, silent]) save(holder)
+  const [closed, silent] = [withTimeout(), withTimeout()]
   closed.holder.call({ kind: 'close' })
   expect(closed.cluster.runUntil(() => !hasSaved(closed.cluster))).toBeLessThan(10)
   silent.holder.isFrozen = true
@@ -438,22 +441,20 @@ test('the list forgets a session when it closes, or when its promise has expired
 test.each(['open', 'revoked'])(
   'the node keeps the locks of a listed session that is %s and silent, for as long as the next start would',
   (state) => {
-    const { cluster, holder } = held()
-    save(holder)
+    const { cluster, holder } = withTimeout()
     holder.isFrozen = true
     const revoke = { kind: 'revoke', target: holder.id } as const
     if (state === 'revoked') cluster.call('n1', cluster.session('n1'), revoke)
     const { engine } = cluster.machine('n1')
-    cluster.run(9_900)
+    cluster.run(9_000)
     expect([engine.holds(holder.at.session), hasSaved(cluster)]).toEqual([true, true])
-    cluster.run(200)
+    cluster.run(1_100)
     expect(engine.holds(holder.at.session)).toBe(false)
   },
 )
 
 test('a stop does not wait for a listed program that is gone, because the next start does', () => {
-  const { cluster, holder } = held({}, 10_000)
-  save(holder)
+  const { cluster, holder } = withTimeout()
   holder.isFrozen = true
   holder.cut()
   const since = cluster.now
@@ -462,21 +463,11 @@ test('a stop does not wait for a listed program that is gone, because the next s
 })
 
 test('the node lists no session while another node knocks', () => {
-  const { cluster, holder } = held()
+  const { cluster, holder } = withTimeout()
   const from = { node: 'n2', incarnation: '0000000000000000' }
-  cluster.give('n1', { kind: 'packet', from, packet: { datagrams: [] } })
+  for (let second = 0; second < 11; second += 1) {
+    cluster.give('n1', { kind: 'packet', from, packet: { datagrams: [] } })
+    cluster.run(1_000)
+  }
   expect([save(holder), hasSaved(cluster)]).toEqual(['refused', false])
-})
-
-test.each([{ restartMs: 3_000 }, { sessionLeaseMs: 3_000 }])(
-  'a save is refused when the next start would come too late: %o',
-  (limits) => {
-    expect(save(held({ limits }).holder)).toBe('refused')
-  },
-)
-
-test('a save is refused when the disk is too slow for the mark', () => {
-  const { cluster, holder } = held()
-  cluster.diskMs = 6_000
-  expect(save(holder)).toBe('refused')
 })

@@ -131,31 +131,45 @@ test('unless it has to make an orphan of a persistent lock', () => {
 })
 
 test.for([
-  { quickStart: true, end: 'stop', holds: false, waits: false },
-  { quickStart: true, end: 'stop', holds: true, waits: true },
-  { quickStart: true, end: 'stop, start and crash', holds: false, waits: true },
-  { quickStart: false, end: 'stop', holds: false, waits: true },
-])('a restart of all nodes waits for unknown sessions: %o', ({ quickStart, end, holds, waits }) => {
+  { client: 'none', end: 'crash', waits: false },
+  { client: 'has unlocked', end: 'stop', waits: false },
+  { client: 'has unlocked', end: 'stop, start and crash', waits: false },
+  { client: 'has unlocked', end: 'crash', waits: true },
+  { client: 'holds', end: 'stop', waits: true },
+  { client: 'holds', end: 'crash', waits: true },
+])('a restart of all nodes waits for unknown sessions: %o', ({ client, end, waits }) => {
   const cluster = start()
   const startAll = () => {
     for (const name of ALL) cluster.crash(name)
-    restart(cluster, ALL, { quickStart })
+    restart(cluster, ALL)
     const tookMs = untilRecovered(cluster, 'n1')
     cluster.run(2_000)
     return tookMs
   }
   startAll()
   const program = remote(cluster, ALL)
-  program.take(1, 'job')
-  if (!holds) program.await(program.call({ kind: 'unlock', lock: 1 }))
+  if (client !== 'none') program.take(1, 'job')
+  if (client === 'has unlocked') program.await(program.call({ kind: 'unlock', lock: 1 }))
   program.isFrozen = true
-  for (const name of ALL)
+  for (const name of end === 'crash' ? [] : ALL)
     cluster.records.set(
       name,
       cluster.machine(name).lastRecord(cluster.now) ?? cluster.records.get(name),
     )
-  if (end !== 'stop') startAll()
+  if (end === 'stop, start and crash') startAll()
   expect(startAll() > 7_000).toBe(waits)
+})
+
+test.for([
+  { afterMs: 2_000, waits: true },
+  { afterMs: 15_000, waits: false },
+])('a stored grace period is converted, and awaited only at first: %o', ({ afterMs, waits }) => {
+  const cluster = new MachineCluster(ALL, {}, { timing: { ...TIMING_DEFAULT, graceMs: 6_000 } })
+  cluster.runUntil(() => cluster.at('n2', 'activated', 1) !== undefined)
+  cluster.run(afterMs)
+  expect(cluster.machine('n2').view.timing).toEqual({ ...timing, sessionTimeoutMs: 9_000 })
+  cluster.crash('n1')
+  expect(untilRecovered(cluster, 'n2') > 8_000).toBe(waits)
 })
 
 test.for([

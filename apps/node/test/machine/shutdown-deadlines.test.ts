@@ -5,7 +5,7 @@ import {
   ShutdownDeadlines,
 } from '../../src/machine/shutdown/shutdown-deadlines.ts'
 
-const LONG = { ...TIMING_DEFAULT, graceMs: 5_000 }
+const LONG = { ...TIMING_DEFAULT, promiseMs: 8_000 }
 
 test('an order that shortens the timing does not let a leaving node go before its promises end', () => {
   let timing = LONG
@@ -15,8 +15,8 @@ test('an order that shortens the timing does not let a leaving node go before it
     () => longestSessionLeaseMs({ timing }),
   )
   times.start(1, 0)
-  times.endsDrainTime(1_750)
-  const promisedUntil = 1_750 + times.maxLeaseMs(1_750, false)
+  times.endsDrainTime(3_500)
+  const promisedUntil = 3_500 + times.maxLeaseMs(3_500, false)
   timing = TIMING_FAST
   expect(times.mayGo(false, promisedUntil - 1)).toBe(false)
   expect(times.mayGo(false, promisedUntil)).toBe(true)

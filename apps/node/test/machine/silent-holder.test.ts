@@ -52,13 +52,10 @@ test('a client that holds nothing keeps its session', () => {
   expect(cluster.heard('n1', idle).at(-1)).toMatchObject({ reason: 'session-expired' })
 })
 
-test('a short promise ends in time behind a longer one', () => {
+test('the `outliveMs` of a client of 0.5.0 does not cap its lease', () => {
   const cluster = new MachineCluster().ready()
-  const [other, vanishing] = [cluster.session('n1'), cluster.session('n1')]
-  cluster.call('n1', vanishing, { kind: 'ticket', ticket: 'a-ticket', outliveMs: 500 })
-  cluster.request('n1', vanishing, 1, 'job')
-  const asked = cluster.request('n1', other, 1, 'job')
-  for (const session of [other, vanishing]) ping(cluster, session)
-  const tookMs = cluster.runUntil(() => cluster.completion('n1', other, asked) !== undefined)
-  expect(tookMs).toBeLessThan(520)
+  const session = cluster.session('n1')
+  cluster.call('n1', session, { kind: 'ticket', ticket: 'a-ticket', outliveMs: 500 })
+  const pong = cluster.answer('n1', session, cluster.ping('n1', session))
+  expect(pong.authorityMs).toBeGreaterThan(1_500)
 })

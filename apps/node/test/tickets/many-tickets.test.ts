@@ -155,7 +155,7 @@ describe('a single node', () => {
   })
 
   test('keeps a ticket through a downtime beyond its TTL, with its value', async () => {
-    const options = { ...(await onDisk()), limits: { restartMs: 100 } }
+    const options = await onDisk()
     const first = await start(options)
     const web = await first.connect()
     const lock = await web.lockspace('s').acquire('a', { useValue: true })
@@ -163,7 +163,7 @@ describe('a single node', () => {
     const ticket = await handOver(lock, { withinMs: 8_000 })
     await web.close()
     await stop(first)
-    await new Promise((resolve) => setTimeout(resolve, 8_000))
+    await new Promise((resolve) => setTimeout(resolve, 10_500))
     await using cluster = await (await start(options)).connect()
     const taken = await redeem(cluster.lockspace('s'), ticket, { useValue: true })
     expect(taken.read(json())).toMatchObject({ state: 'valid', value: 'begun' })

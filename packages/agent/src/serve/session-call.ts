@@ -91,7 +91,8 @@ function lockCallOf(open: OpenCall, lock: ProgramLock, call: number): LockCall {
 async function askNode(session: Session, { line }: OpenCall): Promise<CallResult> {
   const { kind, space, params } = line
   try {
-    if (kind === 'back-up') return { outcome: (await session.backUp()) ? 'done' : 'denied' }
+    // Only a client of 0.5.0 asks. The session timeout does that work for each session.
+    if (kind === 'back-up') return { outcome: 'done' }
     const { count } = await session.ask({ ...params, kind: 'purge', ...(space && { space }) })
     return { outcome: 'done', count }
   } catch (error) {

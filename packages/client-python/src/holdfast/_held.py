@@ -240,13 +240,6 @@ class Grant:
             self.value_valid = value is not None
             self.value = self.value if value is None else bytes(value)
 
-    def _back_up(self, timeout: float) -> Steps[bool]:
-        check_seconds(timeout)
-        call = self._trusted_connection().call('"kind":"back-up"')
-        yield call, now() + timeout
-        self.check()
-        return call.fields is not None and call.fields.get("outcome") == "done"
-
     def _unlock(self, written: str) -> Steps[None]:
         if written:
             self.check()
@@ -326,10 +319,6 @@ class Held(Grant):
         """Unlocks before the end of the block. From PW or EX it can write the value."""
         run(self._unlock(value_json(self.mode, value, invalidate)))
 
-    def back_up(self, timeout: float = 1) -> bool:
-        """Whether the program's locks are now ready for the crash of a single-node cluster."""
-        return run(self._back_up(timeout))
-
 
 class AsyncHeld(Grant):
     """The lock of an `async with` block."""
@@ -355,10 +344,6 @@ class AsyncHeld(Grant):
     async def unlock(self, *, value: bytes | None = None, invalidate: bool = False) -> None:
         """As `Held.unlock`."""
         await run_async(self._unlock(value_json(self.mode, value, invalidate)))
-
-    async def back_up(self, timeout: float = 1) -> bool:
-        """As `Held.back_up`."""
-        return await run_async(self._back_up(timeout))
 
     async def wait_lost(self) -> None:
         """Returns when the lock is lost or unlocked."""

@@ -2,13 +2,10 @@
 import { visible } from '@holdfast/session/internal'
 import { sharedValue } from './copies.ts'
 
-type Fallback = 'backUp' | 'discovery' | 'thread'
+type Fallback = 'discovery' | 'thread'
 
 /** Node.js puts up to 40 characters before the first line. */
 const WARNINGS: Readonly<Record<Fallback, string>> = {
-  backUp: `backUpFirst got no backup in time.
-A crash of the node may cost this program its locks. Give a single node a data
-directory, or the program a second address. lock.backUp() checks one lock.`,
   discovery: `this program knows no other node.
 Until a later query for them succeeds, it loses its locks when its node stops.
 Give it several addresses, or remove this cause:`,

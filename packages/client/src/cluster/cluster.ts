@@ -45,7 +45,7 @@ const isCloseOptions = isShape<CloseOptions>({}, { drainMs: option.millis })
 
 const OF_STATUS = optionNames('counts')
 const OF_SESSIONS = optionNames('onPartial')
-const OF_CLUSTER = optionNames(`openPort others name portsMax reconnect backUpFirst detectDeadlocks
+const OF_CLUSTER = optionNames(`openPort others name portsMax reconnect detectDeadlocks
   trackWork onCallbackError limits clock keepalive`)
 
 /**

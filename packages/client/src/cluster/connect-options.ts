@@ -65,11 +65,9 @@ const isOutliveTime: Check<Millis> = worded(
 
 /** Throws `TypeError` if another option would cut the session timeout short. */
 export function assertTimeoutCounts(options: ConnectOptions): void {
-  const { sessionTimeoutMs = 0, reconnect, outliveMs } = options
+  const { sessionTimeoutMs = 0, reconnect } = options
   if (sessionTimeoutMs > 0 && reconnect === false)
     throw new TypeError('sessionTimeoutMs does not go with `reconnect: false`: leave one out')
-  if (sessionTimeoutMs > (outliveMs || Infinity))
-    throw new TypeError('sessionTimeoutMs must not exceed outliveMs, which caps it')
 }
 
 export const isConnectOptions: Check<ConnectOptions> = isShape<ConnectOptions>(
@@ -100,7 +98,6 @@ export const isConnectOptions: Check<ConnectOptions> = isShape<ConnectOptions>(
     mayBlockMs: option.millis,
     name: option.text,
     reconnect: option.flag,
-    backUpFirst: option.flag,
     detectDeadlocks: option.flag,
     trackWork: option.flag,
     onCallbackError: option.callback,

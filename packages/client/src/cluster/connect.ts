@@ -4,13 +4,7 @@ import { withCallerStack } from '../base/caller-stack.ts'
 import { checkedOptions } from '../base/check-options.ts'
 import { warnOfFallback } from '../base/fallback-warning.ts'
 import { isAddress, readAddresses } from '../connection/addresses.ts'
-import {
-  createPortOpener,
-  type Dial,
-  OUTLIVE_MS,
-  withClusterWatch,
-  withReports,
-} from '../connection/dial.ts'
+import { createPortOpener, type Dial, withClusterWatch, withReports } from '../connection/dial.ts'
 import { createBranchDial, type DialBranch } from '../connection/direct.ts'
 import { memberSourceOf } from '../connection/listed-members.ts'
 import { createOtherNodes } from '../connection/node-discovery.ts'
@@ -228,7 +222,7 @@ export async function connectOnBehalf(
   wrap: (port: SessionPort) => SessionPort,
 ): Promise<Sessions> {
   const options = { ...given, limits: limitsOf(given), mayBlockMs: 0 }
-  const plain = clusterOptionsOf(addresses, { ...options, outliveMs: OUTLIVE_MS })
+  const plain = clusterOptionsOf(addresses, { ...options, outliveMs: Infinity })
   const openPort: ClusterOptions['openPort'] = (...how) => plain.openPort(...how).then(wrap)
   const manager = new SessionManager({ ...plain, openPort, detectDeadlocks: true })
   // The other process names the locks of its tasks, and the async context here says nothing about them.

@@ -30,7 +30,7 @@ export async function leaseRangeOf(
   if (leaseMs === undefined) return undefined
   const session = NamedLockspace.contextOf(cluster.lockspace('-'))?.manager.present
   const idleMs = session?.opened.leaseMs ?? Infinity
-  const leastMs = Math.min(idleMs, leaseMs + (field('graceMs') ?? 0))
+  const leastMs = Math.min(idleMs, leaseMs)
   const mostMs = Math.min(idleMs, Math.max(leastMs, field('sessionTimeoutMs') ?? 0))
   return { leastMs, mostMs }
 }

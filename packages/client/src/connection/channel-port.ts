@@ -2,7 +2,6 @@
  * Implements `SessionPort` over a transport channel: encodes and batches calls to the node, and decodes its
  * events.
  */
-import type { Millis } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
 import type { SessionPort, SessionPortEvents } from '@holdfast/session/internal'
 import {
@@ -34,11 +33,7 @@ const RESOLVED = Promise.resolve()
 type FrameChannel = Pick<Channel, 'send' | 'receive' | 'close'>
 
 /** The port of a session over a channel. */
-export function createChannelPort(
-  channel: FrameChannel,
-  frameBytesMax: number,
-  outliveMs: Millis = 0,
-): SessionPort {
+export function createChannelPort(channel: FrameChannel, frameBytesMax: number): SessionPort {
   const wire = { frameBytesMax, peer: new PeerVersion() }
   const reader = createEventReader(wire)
   let events: SessionPortEvents | undefined
@@ -53,7 +48,6 @@ export function createChannelPort(
   const calls = new CallQueue(channel, wire, fail)
 
   return {
-    outliveMs,
     send(call) {
       if (!closed) calls.add(call)
     },

@@ -60,23 +60,16 @@ export interface DialOptions {
    */
   readonly patienceMs?: Millis
   /**
-   * How long this program's locks survive a broken connection, in ms, also if the program has died. It caps the
-   * session lease, and so lowers the session timeout. It is 100 to 10,000, or `Infinity`; 0 counts as not given.
+   * With any value but 0, this program's locks stay until its lease ends, even if it is killed. Give it if other
+   * processes, such as its children, rely on the locks. The value, 100 to 10,000 or `Infinity`, does not change the
+   * length of the lease: `sessionTimeoutMs` does.
    *
-   * By default the locks stay until the session lease expires, so that the session can fail over. But a node on
-   * loopback frees them at once when it sees that this process has ended. Give a value if other processes rely on
-   * the locks.
+   * By default a node on loopback frees the locks at once when it sees that this process has ended.
    */
   readonly outliveMs?: Millis
 }
 
 const RETRY_BUDGET_MS = 5_000
-export const OUTLIVE_MS = 10_000
-/**
- * `outliveMs` caps the session lease, and a lease shorter than this would be unusable. Smaller values count
- * as not given.
- */
-const OUTLIVE_MS_MIN = 100
 
 const OF_DIAL = optionNames('cluster token transport order patienceMs outliveMs', {
   tls: optionNames('cert key ca caFile hidesToken'),
@@ -309,7 +302,7 @@ async function dialOne(
   }
   const incarnation = dialing.ofMember ?? randomBytes(8).toString('hex')
   const isLocal = !isCustom && isLocalAddress(address)
-  const { name = `client-${incarnation}`, sentMs } = lifetimeOf(isLocal, outliveMs)
+  const name = clientName(incarnation, isLocal, outliveMs)
   let transport: Transport | undefined
   try {
     const channel = await dialQueueOf(address).run(async () => {
@@ -327,7 +320,7 @@ async function dialOne(
     }, signal)
     const mayBreak = !(channel.isDirect === true && isLocal)
     return {
-      ...createChannelPort(channel, SHARED_FRAME_BYTES, sentMs),
+      ...createChannelPort(channel, SHARED_FRAME_BYTES),
       unref: () => transport?.unref?.(),
       mayBreak,
       address,
@@ -356,16 +349,9 @@ async function creatorOf(address: string, { cluster, tls, transport }: Dialing):
   return (options) => create({ ...(tls && { tls, hidesToken: tls.hidesToken }), ...options })
 }
 
-interface Lifetime {
-  /** A node frees the locks early only if this name lets it see that the process has ended. */
-  readonly name?: string | undefined
-  readonly sentMs: Millis
-}
-
-function lifetimeOf(isLocal: boolean, outliveMs: Millis = 0): Lifetime {
-  // Infinity cannot be sent.
-  if (outliveMs >= OUTLIVE_MS_MIN) return { sentMs: Math.min(outliveMs, Number.MAX_SAFE_INTEGER) }
-  return { name: isLocal ? ownProcessName() : undefined, sentMs: OUTLIVE_MS }
+/** A node frees the locks early only if this name lets it see that the process has ended. */
+function clientName(incarnation: string, isLocal: boolean, outliveMs: Millis = 0): string {
+  return (isLocal && outliveMs === 0 ? ownProcessName() : undefined) ?? `client-${incarnation}`
 }
 
 function attemptOf(error: TransportError, address: string, dialing: Dialing): ConnectAttempt {

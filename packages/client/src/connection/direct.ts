@@ -8,10 +8,7 @@ import { isLocalAddress } from './addresses.ts'
 import { createPortOpener, type Dial, type DialOptions } from './dial.ts'
 import { addressFor, isSameEndpoint, textOfAddress } from './member-addresses.ts'
 
-/** `outliveMs` caps each lease, and a failover needs as much as the fastest timing gives. */
-const OUTLIVE_MS_MIN = 1_000
-
-/** Rejects when that node is not directly reachable, or when its failure would cost the branch's locks. */
+/** Rejects when that node is not directly reachable. */
 export type DialBranch = (
   node: NodeName,
   status: NodeStatus,
@@ -30,11 +27,7 @@ export function createBranchDial(
     const address = find(given, status, node, follows)
     if (address === undefined) throw new Error(`the program has no direct address of ${node}`)
     const openPort = createPortOpener([address], { ...options, patienceMs: 0 }, dial)
-    const port = await openPort(signal)
-    if ((port.outliveMs ?? 0) >= OUTLIVE_MS_MIN) return port
-    const reason = 'with this outliveMs, a branch could not fail over'
-    port.close(reason)
-    throw new Error(reason)
+    return await openPort(signal)
   }
 }
 

@@ -6,12 +6,7 @@
 
 import type { Instant, Machine, Millis } from '@holdfast/primitives'
 import type { SessionEvent } from '@holdfast/session'
-import type {
-  Connection,
-  ConnectionInput,
-  ConnectionOutput,
-  SessionPort,
-} from '@holdfast/session/internal'
+import type { ConnectionInput, ConnectionOutput, SessionPort } from '@holdfast/session/internal'
 import type { SessionClock } from '../base/guarded-clock.ts'
 import { type Alarm, createAlarm } from '../base/waiting.ts'
 import type { Seeker } from './dial-order.ts'
@@ -31,15 +26,8 @@ export interface DriverOptions {
   readonly dial?: DialNext | undefined
 }
 
-const FIRST = 1
-
-/** Describes a port to the state machine. */
-export function connectionOf(
-  { outliveMs = 0 }: SessionPort,
-  connection: number = FIRST,
-): Connection {
-  return { connection, outliveMs }
-}
+/** The number of a session's first connection. */
+export const FIRST = 1
 
 export abstract class Driver<Input, Output extends { readonly kind: string }> {
   protected readonly clock: SessionClock
@@ -183,7 +171,7 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     this.#lastConnection += 1
     const connection = this.#lastConnection
     this.#ports.set(connection, port)
-    this.put({ kind: 'dialed', ...connectionOf(port, connection) })
+    this.put({ kind: 'dialed', connection })
     this.listen(connection)
   }
 }

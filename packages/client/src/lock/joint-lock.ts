@@ -2,7 +2,6 @@
 import { ContextAbortController } from '../base/callbacks.ts'
 import { shareClass } from '../base/copies.ts'
 import { abortWith } from '../base/waiting.ts'
-import type { BackUpOptions } from './back-up.ts'
 import type { UnlockOptions } from './granted-lock-options.ts'
 import { GrantedLock, type Lock } from './lock.ts'
 import type { LockRecord } from './lock-record.ts'
@@ -52,10 +51,6 @@ class JointLock extends GrantedLock {
   override async unlock(options?: UnlockOptions): Promise<void> {
     const ends = await Promise.allSettled(this.parts.map((part) => part.unlock(options)))
     for (const end of ends) if (end.status === 'rejected') throw end.reason
-  }
-
-  override async backUp(options?: BackUpOptions): Promise<boolean> {
-    return (await Promise.all(this.parts.map((part) => part.backUp(options)))).every(Boolean)
   }
 
   override onBlocking(callback: Parameters<Lock['onBlocking']>[0]): () => void {

@@ -27,7 +27,6 @@ import { rangeOf } from '../base/name.ts'
 import { outcomeError } from '../base/outcome-error.ts'
 import { deadline, TIME_IS_UP } from '../base/waiting.ts'
 import { judge, RETRY_MS } from '../session/verdict.ts'
-import { type BackUpOptions, backUp, backupWait } from './back-up.ts'
 import { convertWithTimeout } from './convert-with-timeout.ts'
 import { type LockspaceDefaults, withDefaults } from './defaults.ts'
 import type { ConvertOptions, UnlockOptions } from './granted-lock-options.ts'
@@ -82,18 +81,6 @@ export interface Lock
    * with goes to `onCallbackError`. A lost lock is no error here, because `signal` tells the program of it.
    */
   release(): void
-  /**
-   * Makes the program's locks survive a crash of their node, and resolves with true once they would. No data
-   * is copied. In a multi-node cluster they survive anyway, and this call only opens the standby connection
-   * to another node at once.
-   *
-   * A single-node cluster saves the session to disk. The locks then survive a crash if the node is listening
-   * again within 5 s.
-   *
-   * Resolves with false after `timeoutMs`, and at once when neither is possible. The program still holds the
-   * lock then. Rejects with `LockLostError` or `LockUnlockedError` when it does not.
-   */
-  backUp(options?: BackUpOptions): Promise<boolean>
 }
 
 /** A lock that was granted in a mode that writes: EX, PW or CW. */
@@ -165,14 +152,13 @@ export class GrantedLock implements Lock {
       this.handle.assertUsable()
       assertSignal(signal)
       signal?.throwIfAborted()
-      const wait = this.handle.home.host.backUpFirst ? backupWait(options) : undefined
       const useValue =
         value !== undefined || (this.value !== undefined && !writesValue(this.mode, mode))
       const timeLeft = options.noQueue ? deadline(options) : undefined
       return convertWithTimeout(this.handle, mode, { ...options, useValue }).then((end) =>
-        end?.outcome === 'granted' && !wait
+        end?.outcome === 'granted'
           ? undefined
-          : this.#endConversion(mode, { ...options, ...timeLeft?.() }, end, wait),
+          : this.#endConversion(mode, { ...options, ...timeLeft?.() }, end),
       )
     })
   }
@@ -189,7 +175,6 @@ export class GrantedLock implements Lock {
     mode: LockMode,
     options: ConvertOptions,
     completion: Completion | undefined,
-    wait: ReturnType<typeof backupWait> | undefined,
   ): Promise<void> {
     const { signal } = options
     const { resource } = this
@@ -197,10 +182,6 @@ export class GrantedLock implements Lock {
       signal?.throwIfAborted()
       throw new LockTimeoutError({ resource, mode }, 'its node has not answered')
     }
-    const waiting = wait?.(this)
-    if (waiting && completion.outcome === 'granted') this.handle.notices.holdUntil(waiting)
-    const lost = waiting && (await waiting.then(() => this.#lostDuring(options)))
-    if (lost !== undefined) throw lost
     if (completion.outcome === 'granted') return
     if (completion.outcome === 'cancelled' && signal?.aborted === true) throw signal.reason
     if (completion.outcome === 'timed-out' || completion.outcome === 'denied')
@@ -288,10 +269,6 @@ export class GrantedLock implements Lock {
 
   release(): void {
     if (this.#unlocking === undefined) void this[Symbol.asyncDispose]()
-  }
-
-  backUp(options: BackUpOptions = {}): Promise<boolean> {
-    return backUp(this.handle, options)
   }
 
   onBlocking(callback: (wanted: LockMode, range?: LockRange) => unknown): () => void {

@@ -24,7 +24,6 @@ import { type Name, nameOf, rangeOf } from '../base/name.ts'
 import { outcomeError } from '../base/outcome-error.ts'
 import { backoffMs, isNoNodeUp } from '../base/retry.ts'
 import { timeoutClock } from '../base/waiting.ts'
-import { withBackup } from '../lock/back-up.ts'
 import { withDefaults } from '../lock/defaults.ts'
 import { assertHoldLimit, limitHold } from '../lock/hold-limit.ts'
 import { checkKeep, KeptLock } from '../lock/kept-locks.ts'
@@ -452,9 +451,8 @@ export const acquire: typeof begin = (context, name, given, adoption) => {
         begin(context, name, options, adoption),
       )
     : begin(context, name, options, adoption)
-  const ready = context.manager.backUpFirst ? withBackup(granting, options, !adoption) : granting
   const { maxHoldMs } = options
-  return maxHoldMs === undefined ? ready : ready.then((lock) => limitHold(lock, maxHoldMs))
+  return maxHoldMs === undefined ? granting : granting.then((lock) => limitHold(lock, maxHoldMs))
 }
 
 function begin(

@@ -64,7 +64,6 @@ const NOT_YET: SessionEnd = {
 export class SessionManager implements SessionHost {
   readonly machine: ProgramMachine
   readonly reconnect: boolean
-  readonly backUpFirst: boolean
   readonly onCallbackError: (error: unknown) => void
   /** Each function opens its lockspace in a new session, and rejects only when that has ended. */
   readonly openSpaces: Map<string, (session: Session) => Promise<void>> = new Map()
@@ -116,7 +115,6 @@ export class SessionManager implements SessionHost {
     this.#dialBranch = dialBranch
     this.#clock = options.clock ?? systemClock()
     this.reconnect = reconnect
-    this.backUpFirst = options.backUpFirst ?? false
     this.reporter = new TaskReporter(this, options)
     // The callback may throw to terminate the program. It is deferred, so that it cannot interrupt the
     // delivery of other events.

@@ -39,12 +39,6 @@ export interface ClusterOptions {
    */
   readonly reconnect?: boolean
   /**
-   * Makes locks survive the crash of a single-node cluster: `acquire`, `acquireOrphan` and `convert` wait for
-   * `lock.backUp()`, for at most a second. So do `request`, the recipes and web locks, which use these calls.
-   * Default false.
-   */
-  readonly backUpFirst?: boolean
-  /**
    * Ends deadlocks of nested calls: when callbacks of `request` or of a recipe await each other's locks, one of the
    * awaited calls rejects with `LockDeadlockError`. Default false: they wait until a timeout.
    *

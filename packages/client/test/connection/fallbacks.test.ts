@@ -83,16 +83,11 @@ test('no job runs without its marker, whose name is busy', async () => {
   expectWarnings()
 })
 
-test('backUpFirst without a backup', async () => {
-  await (await start({}, { backUpFirst: true })).acquire('a')
-  expectWarnings('backUpFirst')
-})
-
 test('a refused query for the other nodes', async () => {
   const others = createOtherNodes('ws://127.0.0.1:1', {})
   const space = await start({ report: { kind: 'refused', reason: 'too many' } }, { others })
-  await (await space.acquire('a')).backUp({ timeoutMs: 60_000 })
-  expectWarnings('no other node')
+  await space.acquire('a')
+  await vi.waitFor(() => expectWarnings('no other node'))
 })
 
 test('voters that the program cannot reach', async () => {

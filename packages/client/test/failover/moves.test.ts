@@ -148,7 +148,6 @@ test('at a node of version 1 that leaves, old locks stay, new ones go elsewhere,
   await using play = await start(undefined, { version: 1 })
   const { nodes, cluster, space, ends } = play
   const old = await space.acquire('a')
-  expect(await old.backUp()).toBe(false)
   nodes.leave('n1')
   await until(() => cluster.node === 'n2')
   expect([(await space.acquire('b')).handle.session, old.held]).toEqual(['n2/2', true])

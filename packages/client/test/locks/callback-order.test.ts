@@ -1,11 +1,11 @@
 /** A program sees a grant before the blocking callbacks that follow it. */
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import type { Lock } from '../../src/index.ts'
 import { semaphore } from '../../src/recipes/index.ts'
 import { testCluster } from '../../src/testing/index.ts'
 import type { FakeNode } from '../support/fake-node.ts'
 import { granted, setting, turn } from '../support/setting.ts'
-import { SeveralNodes, until } from '../support/several-nodes.ts'
+import { until } from '../support/several-nodes.ts'
 
 async function wrapped<Value>(call: () => Promise<Value>, layers = 50): Promise<Value> {
   if (layers === 0) return await call()
@@ -100,24 +100,6 @@ test('a callback that is removed meanwhile does not run, and its successor does'
   lock.onBlocking(note)
   await turn()
   expect(seen).toEqual(['EX'])
-})
-
-test('with `backUpFirst` the notice waits as long as the grant does', async () => {
-  const nodes = new SeveralNodes(['n1', 'n2'])
-  nodes.outliveMs = 60_000
-  await using cluster = await nodes.connect({ backUpFirst: true })
-  nodes.stalls = ({ node }) => node === 'n2'
-  const lock = await cluster.lockspace('s').acquire('a', { mode: 'NL', timeoutMs: 50 })
-  const [onBlocking, impatience] = [vi.fn(), new AbortController()]
-  lock.onBlocking(onBlocking)
-  const converting = lock.convert('PR', { signal: impatience.signal })
-  await until(() => lock.mode === 'PR')
-  await turn()
-  nodes.line(0).client.onEvents([{ kind: 'blocking', lock: lock.handle.number, mode: 'EX' }])
-  impatience.abort()
-  await converting
-  expect(onBlocking).not.toHaveBeenCalled()
-  await until(() => onBlocking.mock.calls.length === 1)
 })
 
 test('a cache is never filled after its callback has given the lock up', async () => {

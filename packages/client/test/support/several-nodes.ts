@@ -120,7 +120,6 @@ export class SeveralNodes {
     const early: SessionCall[] = []
     this.#engine.handle({ kind: 'session-opened', session, label: node }, this.now())
     return {
-      outliveMs: this.outliveMs,
       receive: (client) => {
         line = { session, node, client, calls: [], isOpen: true }
         this.lines.push(line)

@@ -39,7 +39,8 @@ import { dataOf } from '../rules/member-data.ts'
 import { hasSessionTimeout, protocolsOf } from '../rules/protocol.ts'
 import { weightOf } from '../rules/state.ts'
 import { allHarmlessAt, isOutdated, predecessorsOverAt } from './dead-processes.ts'
-import { lostWritesOverAt } from './failover.ts'
+import { withoutNote } from './extension-note.ts'
+import { lostBefore, lostWritesOverAt } from './failover.ts'
 import { formerClusterOverAt, formerSurvivors } from './former-cluster.ts'
 import { outageOf, outwaitMs } from './outage.ts'
 import { withStoreParameters } from './plan.ts'
@@ -61,10 +62,10 @@ function entryByRecordAt(state: StoreState, found: FoundRecord): Instant {
   const { record } = found
   // The journal cannot shorten the watch, because a restore brings it back, too.
   const since = Math.min(found.since, state.deaths.watchedSince ?? found.since)
-  if (record === undefined) return since + putBackMs(state, outlastMs(state.timing))
+  if (record === undefined)
+    return since + putBackMs(state, servesClients(state) ? outlastMs(state.timing) : 0)
   // After a vacant record, the layer above waits for extended session leases itself.
-  if (isVacant(record.view))
-    return isCurrent(state, record) ? since : since + putBackMs(state, state.timing.graceMs ?? 0)
+  if (isVacant(record.view)) return isCurrent(state, record) ? since : since + putBackMs(state, 0)
   const watchedAt = isCurrent(state, record) ? since : since + watchMs(state)
   const freeAt = Math.min(
     soleMemberAt(state, record, found),
@@ -77,10 +78,23 @@ function entryByRecordAt(state: StoreState, found: FoundRecord): Instant {
  * True when no cluster can have advanced past this record: a process on another host would still be watching
  * it.
  */
-function isCurrent(state: StoreState, record: SharedRecord): boolean {
+function isCurrent(state: StoreState, record: SharedRecord, at: Instant = state.now): boolean {
   if (isOutdated(state, record) || mayBeRelocatedCopy(state)) return false
   const { writtenAt = Number.NEGATIVE_INFINITY } = state.deaths
-  return state.visibility.isProven || state.now < writtenAt + watchMs(state)
+  return state.visibility.isProven || at < writtenAt + watchMs(state)
+}
+
+function servesClients({ options }: StoreState): boolean {
+  return options.store?.servesClients !== false
+}
+
+/** False if the record may be a backup, after which the cluster has erased its note and granted an extension. */
+function trustsNote(state: StoreState, found: FoundRecord, record: SharedRecord): boolean {
+  const hasLostWrites = isOutdated(state, record) || lostBefore(state, found) > -Infinity
+  if (hasLostWrites || mayBeRelocatedCopy(state)) return false
+  // The clients of a cluster whose writes are lost have stopped by then.
+  const outwaitedAt = found.since + putBackMs(state, outlastMs(record.view.timing))
+  return !servesClients(state) || isCurrent(state, record, found.since) || state.now >= outwaitedAt
 }
 
 /** How long to watch the record. A running cluster rewrites a lost one within one keepalive interval. */
@@ -163,7 +177,8 @@ function ownSlot(state: StoreState, view: View): ViewMember | undefined {
 /** The view that this process writes at `entryAt`. */
 export function entryView(state: StoreState, found: FoundRecord): View {
   const { record } = found
-  const base = record?.view ?? viewBeforeFirst(state)
+  const stored = record?.view ?? viewBeforeFirst(state)
+  const base = record && !trustsNote(state, found, record) ? withoutNote(stored) : stored
   const isActive = (record?.active ?? 0) >= base.epoch
   const next = leapAfter(state, base, base.epoch + 1, isActive)
   const slot = ownSlot(state, base)
@@ -273,7 +288,7 @@ function viewBeforeFirst({ timing, given }: StoreState): View {
     lastActive: 0,
     members: [],
     voters: [],
-    store: { ...given, widest: 0, longestMs: 0 },
+    store: { ...given, widest: 0, longestMs: 0, noExtensions: true },
     protocol: 1,
     timing,
     ghosts: [],

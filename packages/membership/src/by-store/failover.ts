@@ -11,7 +11,7 @@
  * brain: both grant locks, with the same fencing tokens.
  *
  * Assumptions: the old timeline accepts no write once the new one does, and no lost view had a longer outage
- * time or grace period than the waiting process knows of. So all who act on lost writes stop within one
+ * time than the waiting process knows of. So all who act on lost writes stop within one
  * outage time after the new timeline was seen.
  *
  * A non-member waits that long (`lostWritesOverAt`), then bootstraps a cluster with a new id. Its
@@ -42,6 +42,7 @@ import { ERA_MS } from '../rules/era.ts'
 import { loseMembership } from '../rules/installation.ts'
 import { finalLeavers } from '../rules/proposal-batching.ts'
 import { declaredOverAt, leaseWaitMs } from './dead-processes.ts'
+import { withoutNote } from './extension-note.ts'
 import { formerEvictionAt } from './former-cluster.ts'
 import { outageOf, outwaitMs } from './outage.ts'
 import { withStoreParameters } from './plan.ts'
@@ -100,7 +101,7 @@ export function watchFailover(state: StoreState, view: View): void {
   if (!isFailingOver(state) || hasLease(state)) return
   // The clients have given up their locks by then, and this node's next incarnation can begin its wait.
   const since = timeline.confirmed?.at ?? timeline.since
-  if (now >= since + leaseWaitMs(view) + (view.timing.graceMs ?? 0))
+  if (now >= since + leaseWaitMs(view))
     loseMembership(state, 'the store has failed over, and may have lost a later view')
 }
 
@@ -173,7 +174,8 @@ function viewAfterLoss(
   const ghosts = [...earlier, ...evicted].map(
     ({ node, incarnation }): Ghost => ({ node, incarnation, epoch, isUnconfirmed: true }),
   )
-  return withStoreParameters(state, base, {
+  // In a lost view, a missing member may have granted an extension.
+  return withStoreParameters(state, missing.length > 0 ? withoutNote(base) : base, {
     ...next,
     members: base.members.filter((member) => !missing.includes(member)),
     ghosts: ghosts.sort(byNode),

@@ -10,6 +10,7 @@ import { type Change, nextView } from '../rules/next-view.ts'
 import { finalLeavers } from '../rules/proposal-batching.ts'
 import { isLegacyProtocol } from '../rules/protocol.ts'
 import { isLeader } from '../rules/state.ts'
+import { nextNote } from './extension-note.ts'
 import { keepsHalf } from './ghosts.ts'
 import { suspectsMajority } from './leader-choice.ts'
 import { outageOf, shortOutageOf } from './outage.ts'
@@ -88,7 +89,13 @@ export function withStoreParameters(state: StoreState, base: View, next: View): 
   const names = next.names.filter(({ node }) => needed.has(node))
   const short = !isLegacyProtocol(base) &&
     carried.shortMs !== undefined && { shortMs: Math.max(carried.shortMs, shortOutageOf(base)) }
-  const store = { ...nextTiming(state, base), widest, longestMs, ...short }
+  const store = {
+    ...nextTiming(state, base),
+    widest,
+    longestMs,
+    ...short,
+    ...nextNote(state, base, next),
+  }
   return onTimeline({ ...next, names, store }, storeParametersOf(base).timeline)
 }
 

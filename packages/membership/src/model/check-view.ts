@@ -107,7 +107,7 @@ const isStoreTerms = refine(
       widest: isUint(MEMBERS_MAX),
       longestMs: isUpTo(2 * DURATION_MAX),
     },
-    { timeline: isId, shortMs: isUpTo(2 * DURATION_MAX) },
+    { timeline: isId, noExtensions: isFlag, shortMs: isUpTo(2 * DURATION_MAX) },
   ),
   (terms: StoreTerms) => checkStoreTiming(terms).length === 0,
 )

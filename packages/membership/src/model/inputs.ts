@@ -109,7 +109,11 @@ export type MembershipInput =
   /** Replaces this member's data in a later view. Ignored beyond 512 UTF-16 units. */
   | { readonly kind: 'publish'; readonly data: string }
   /** All work is handed over. This process stops acting now, and then sends its final leave message. */
-  | { readonly kind: 'handed-over' }
+  | {
+      readonly kind: 'handed-over'
+      /** True if the caller knows that no member, present or former, has granted an extension that is still valid. */
+      readonly noExtensions?: boolean
+    }
   /** With a store: the process is about to exit. It halts, and tells the members not to wait for it. */
   | {
       readonly kind: 'exit'

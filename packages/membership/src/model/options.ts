@@ -17,6 +17,11 @@ export interface StoreOptions extends Partial<StoreTiming> {
    * member slot within seconds. Two live processes with the same exclusive name may both act. Default false.
    */
   readonly exclusiveName?: boolean
+  /**
+   * False if no other program is meant to connect to this process, or to any earlier one of its cluster. It then expects
+   * no extended session lease behind a record that is missing, or that may be a backup. Default true.
+   */
+  readonly servesClients?: boolean
 }
 
 /** A node's membership configuration at startup. */

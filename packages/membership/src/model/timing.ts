@@ -41,16 +41,14 @@ export interface MembershipTiming {
   /** The shortest time between two views that only bring notes. Default 5000. */
   readonly notesMs: Millis
   /**
-   * The grace period: how much longer session leases last than the node's lease, 0 to 10,000. It lets locks
-   * survive the crash of all nodes. In return, the locks of a dead node, or of a dead client on another host,
-   * stay blocked that much longer. Default 0. A node keeps the value that its cluster has stored, and refuses it as an
-   * option: use `sessionTimeoutMs`.
+   * Only in a view of 0.5.0 or earlier, whose nodes lengthen every session lease by this time. The leader converts it
+   * into a session timeout.
    */
   readonly graceMs?: Millis
   /**
-   * The session timeout: how long the cluster keeps the locks of a silent client, 0 to 10,000. Unlike the grace
-   * period, it delays a recovery only until each client has failed over. Up to `promiseMs` plus `graceMs` it has no
-   * effect. Default 0; a new cluster of daemons has 10,000.
+   * The session timeout: how long the cluster keeps the locks of a silent client, 0 to 10,000. It delays a recovery
+   * only until each client has failed over. Up to `promiseMs` it has no effect. Absent means 0; a new cluster of
+   * lock nodes has 10,000.
    */
   readonly sessionTimeoutMs?: Millis
 }
@@ -75,6 +73,13 @@ export function outlastMs(timing: SessionTiming): Millis {
 export function withSessionTimeout(timing: MembershipTiming, ms: Millis = 0): MembershipTiming {
   const { sessionTimeoutMs: _, ...rest } = timing
   return ms === 0 ? rest : { ...rest, sessionTimeoutMs: ms }
+}
+
+/** The same timing with its grace period as a session timeout. No session lease gets shorter. */
+export function withoutGrace({ graceMs = 0, ...timing }: MembershipTiming): MembershipTiming {
+  if (graceMs === 0) return timing
+  const leaseMs = Math.min(timing.promiseMs + graceMs, ORDERED_PROMISE_MAX)
+  return withSessionTimeout(timing, Math.max(timing.sessionTimeoutMs ?? 0, leaseMs))
 }
 
 /**

@@ -74,6 +74,8 @@ export interface StoreTerms extends StoreTiming {
   readonly shortMs?: Millis
   /** The store's timeline on which the view was decided. Absent when the store or a member tracks none. */
   readonly timeline?: string
+  /** Present while no client can have an extended session lease: see `extension-note.ts`. */
+  readonly noExtensions?: boolean
 }
 
 /** A short string from the layer above, agreed together with a view. It is opaque to membership. */

@@ -27,6 +27,7 @@ import {
   outlastMs,
   waitMs,
   withLegacyRho,
+  withoutGrace,
   withSessionTimeout,
 } from '../model/timing.ts'
 import { nameTiming } from '../model/timing-profiles.ts'
@@ -72,6 +73,13 @@ export function withTiming(view: View, timing: MembershipTiming): View {
   return { ...view, timing: withSessionTimeout(timing, timing.sessionTimeoutMs), former }
 }
 
+/** An ordinary change of the timing, so members of 0.5.0 follow it, and `former` covers their leases. */
+export function withConvertedGrace(view: View, reasons: string[]): View {
+  if (!view.timing.graceMs || view.former !== undefined) return view
+  reasons.push('the grace period became a session timeout')
+  return withTiming(view, withoutGrace(view.timing))
+}
+
 /** The timing of the view after `base`. It drops the former timing as soon as no lease can rest on it. */
 export function nextTiming(
   state: State,
@@ -95,7 +103,7 @@ export function compareGivenTiming(state: State): void {
 export function haltOnTimingMismatch(state: State, timing: MembershipTiming): void {
   const given = givenTiming(state.options, timing)
   // The same options must start a node before and after its cluster takes the new default of rho.
-  if (isSameTiming(withLegacyRho(given), withLegacyRho(timing))) return
+  if (isSameTiming(withLegacyRho(withoutGrace(given)), withLegacyRho(withoutGrace(timing)))) return
   const [mine, agreed] = [nameTiming(given), nameTiming(timing)]
   const setting = given.sessionTimeoutMs === timing.sessionTimeoutMs ? 'timing' : 'session timeout'
   halt(

@@ -6,13 +6,17 @@
  */
 import { isData } from '../model/check-view.ts'
 import { memberOf, type View, type ViewMember } from '../model/view.ts'
-import type { State } from './state.ts'
+import { isSelfMember, type State } from './state.ts'
 
 type WithData = { readonly data?: string }
 
 export function onPublish(state: State, data: string): void {
-  if (isData(data)) state.life.data = data
-  else state.out.observe({ kind: 'rejected', from: state.self.node, reason: 'too much data' })
+  if (!isData(data)) {
+    state.out.observe({ kind: 'rejected', from: state.self.node, reason: 'too much data' })
+    return
+  }
+  if (data !== state.life.data && isSelfMember(state)) state.timers.set('heartbeat', state.now)
+  state.life.data = data
 }
 
 /** No field without data, so that the messages and records of other clusters do not grow. */

@@ -20,7 +20,7 @@ import {
 } from '../model/view.ts'
 import { applyCommands } from './admin-commands.ts'
 import { isStillAsking } from './admission.ts'
-import { nextTiming } from './agreed-timing.ts'
+import { nextTiming, withConvertedGrace } from './agreed-timing.ts'
 import { yieldsToRecovery } from './back-off.ts'
 import { foundedAfter } from './era.ts'
 import { dataOf, withNewData } from './member-data.ts'
@@ -74,7 +74,9 @@ export function nextView(state: State, base: View, change: Change): View | undef
     replaces: base.replaces,
     reason: '',
   }
-  const ordered = mayChangeVoters ? applyCommands(state, base, plain, reasons) : plain
+  const ordered = mayChangeVoters
+    ? withConvertedGrace(applyCommands(state, base, plain, reasons), reasons)
+    : plain
   const view = withFormerVoters(base, inNextProtocol(state, ordered, mayChangeVoters, reasons))
   addChanges(base, view, reasons)
   if (reasons.length === 0 && bringsNotes(view) && isTimeForNotes(state, base))
@@ -88,6 +90,7 @@ function addChanges(base: View, view: View, reasons: string[]): void {
   if (!isSameElectorate(base, view)) reasons.push('voters changed')
   // Otherwise the next restart would wait for it.
   if (hasSessionTimeout(base) && !hasSessionTimeout(view)) reasons.push('session timeout ended')
+  if (base.former?.graceMs && view.former === undefined) reasons.push('grace period ended')
 }
 
 function withFormerVoters(base: View, next: View): View {

@@ -24,6 +24,8 @@ export interface Lifecycle {
   handover: { readonly epoch: Epoch; readonly until: Instant } | undefined
   leaving: { readonly permanent: boolean } | undefined
   hasSentFinalLeave: boolean
+  /** As `noExtensions` of the input `handed-over`. */
+  leavesNoExtensions?: boolean
   ended: boolean
   /**
    * Why this process gave up its cluster for another one. Present until the other cluster's view is on the

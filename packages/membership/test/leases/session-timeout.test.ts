@@ -65,11 +65,11 @@ describe('on a store', () => {
     expect(machine.timing.sessionTimeoutMs).toBe(ms)
   })
 
-  it('a node with a profile keeps the stored grace period', () => {
+  it('a stored grace period becomes a session timeout, and a node with a profile joins', () => {
     const world = settled('a', { timing: { ...TIMING_DEFAULT, graceMs: 5_000 } })
     const { machine } = world.start('b', { ...DAEMON, timing: TIMING_DEFAULT })
     expect(world.secondsUntil('a', 'b')).toBeLessThan(1)
-    expect(machine.timing).toEqual({ ...TIMING_DEFAULT, graceMs: 5_000 })
+    expect(machine.timing).toEqual({ ...TIMING_DEFAULT, sessionTimeoutMs: 8_000 })
   })
 
   it('a node that is given another timeout halts', () => {

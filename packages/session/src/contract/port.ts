@@ -1,7 +1,7 @@
 /**
  * The interface between a client session and its node, with an in-process fast path for uncontended locks.
  */
-import type { Instant, Millis } from '@holdfast/primitives'
+import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import type { StandInNews } from './session-types.ts'
 
@@ -48,8 +48,6 @@ export interface SessionPort {
    * Present only when the node runs in another thread of this process.
    */
   readNews?(now: Instant): Iterable<StandInNews>
-  /** Caps the session lease, in ms, and so how long the locks outlive this port. */
-  readonly outliveMs?: Millis
   /** False for a connection on loopback, without a tunnel or a proxy. */
   readonly mayBreak?: boolean
   /** The address that was dialed, if any. */

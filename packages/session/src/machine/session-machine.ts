@@ -51,7 +51,7 @@ import { DelayedReleases, inUseAmong, withDescendants } from './revocation.ts'
 type Parked = Event<'completion' | 'blocking' | 'lost' | 'space'>
 
 /** The connection of a caller that has only one, and closes it by itself. */
-const ONLY = { connection: 0, outliveMs: 0 }
+const ONLY = { connection: 0 }
 const NOTHING: readonly RoutedOutput[] = []
 
 /** Creates a session that waits for the event `opened` of its node. */

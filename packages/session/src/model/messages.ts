@@ -110,21 +110,16 @@ export type SessionCall =
   /**
    * Announces the client's protocol version and its session secret: see `offer.ts`. A session that supports
    * failover receives `attached`.
-   *
-   * `outliveMs` caps the session lease, unless it is 0. The node keeps the locks for that lease after the connection
-   * has broken, unless it has a proof of the client's death.
    */
   | {
       readonly kind: 'ticket'
       readonly call: number
       readonly ticket?: string
+      /** Nodes ignore it. One of 0.5.0 demands it, and caps the lease by any value but 0. */
       readonly outliveMs: Millis
     }
   | RouteCall
-  /**
-   * Asks to make the locks survive a crash of the node: see `lock.backUp()`. The answer is `saved` or
-   * `refused`.
-   */
+  /** Only a client of 0.5.0 sends it. The answer is `saved` if the session has an extension, and otherwise `refused`. */
   | { readonly kind: 'save'; readonly call: number }
   /**
    * Makes the cluster keep the claim of the lock `held` for `forMs`, whatever becomes of the lock and its node.
@@ -235,10 +230,7 @@ export type SessionEvent =
   /** An operator takes these locks away. The node frees them when the program answers with `give-up`. */
   | { readonly kind: 'revoking'; readonly locks: readonly number[]; readonly detail: string }
   | RouteEvent
-  /**
-   * The locks survive a crash of the node. On a single-node cluster this is a lease of `keptMs`, counted from
-   * when `save` was sent.
-   */
+  /** Answers `save`. It grants no lease, so `keptMs` is 0. */
   | {
       readonly kind: 'saved'
       readonly call: number

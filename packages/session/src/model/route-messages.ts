@@ -24,6 +24,7 @@ export type RouteCall =
       readonly route: number
       /** About how many locks will come. */
       readonly locks: number
+      /** As in `ticket`. */
       readonly outliveMs: Millis
     }
   /**
@@ -45,7 +46,7 @@ export type RouteEvent =
       readonly kind: 'attached'
       /** The session keeps it for life. */
       readonly id: string
-      /** The node has a disk and was started without peers, so it may answer `save`. */
+      /** The node has a disk and was started without peers, so it saves sessions. Only clients of 0.5.0 read it. */
       readonly saves: boolean
       readonly hasOthers: boolean
     }

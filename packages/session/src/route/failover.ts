@@ -29,7 +29,6 @@ import { type Goal, NextNode } from './next-node.ts'
 import { AHEAD_MAX, NodeConnection } from './node-connection.ts'
 import { NodeSearch } from './node-search.ts'
 import { replay, settle, weightOf } from './replay.ts'
-import { Saves } from './saves.ts'
 import { SessionTimeout } from './session-timeout.ts'
 import { type SharedMemory, SharedSession } from './shared-session.ts'
 import {
@@ -56,7 +55,6 @@ export class FailoverManager implements CallSink {
   isBlocked = false
   readonly #options: FailoverOptions
   readonly #owner: FailoverOwner
-  readonly #saves: Saves
   readonly #timeout: SessionTimeout
   readonly next: NextNode
   /** Absent while the session has no keepalive thread. */
@@ -90,7 +88,6 @@ export class FailoverManager implements CallSink {
     })
     this.conn = new NodeConnection(first, limits.guardMs, owner.put)
     this.conn.lease.pinnedUntil = options.pinnedUntil
-    this.#saves = new Saves(owner)
     this.#timeout = new SessionTimeout(options, this.ledger, owner)
     this.next = new NextNode({
       search: options.search ?? new NodeSearch(),
@@ -110,8 +107,7 @@ export class FailoverManager implements CallSink {
     this.#introduction = introduction
     if (introduction !== undefined) conn.send(introduction)
     if (offer === undefined) return
-    const { outliveMs } = conn.params
-    conn.send({ kind: 'ticket', call: OWN_CALL, outliveMs, ticket: textOfOffer(offer) })
+    conn.send({ kind: 'ticket', call: OWN_CALL, outliveMs: 0, ticket: textOfOffer(offer) })
   }
 
   /** Instead of `begin`, for the keepalive thread. */
@@ -165,12 +161,8 @@ export class FailoverManager implements CallSink {
   call(asked: Asked, now: Instant): void {
     const { call } = asked
     const open = this.ledger.add(asked)
-    if (call.kind === 'save' && this.#options.offer !== undefined) {
-      this.#saves.ask(call.call, this.conn, this.next, now)
-      this.#watch(now)
-    }
     // Status queries bypass the queue: a program makes them precisely when its calls are stuck.
-    else if (call.kind === 'query' && call.what === 'status' && this.conn.end === undefined)
+    if (call.kind === 'query' && call.what === 'status' && this.conn.end === undefined)
       this.send(open, now)
     else this.scheduler.put(this.sender, open, now) // C4
   }
@@ -198,9 +190,9 @@ export class FailoverManager implements CallSink {
     return this.isServing && this.conn.unread < this.conn.window
   }
 
-  /** False while a dial is only for a standby connection that no call waits for. */
+  /** False while a dial is only for a standby connection. */
   get awaitsNode(): boolean {
-    return this.#phase === 'over' || this.next.isMoving || this.#saves.wantsStandby
+    return this.#phase === 'over' || this.next.isMoving
   }
 
   get canMove(): boolean {
@@ -280,7 +272,7 @@ export class FailoverManager implements CallSink {
     else if (kind === 'replay' || kind === 'resumed') this.#onStep(kind, now)
     else if (kind === 'closed') this.#onClosed(event, now)
     else if (kind === 'queued') this.ledger.onEvent(event, now)
-    else if (kind === 'saved' || kind === 'refused') this.#onAnswer(event, now)
+    else if (kind === 'refused') this.#onRefused(event, now)
     else this.#passOn(event, now)
   }
 
@@ -293,11 +285,9 @@ export class FailoverManager implements CallSink {
     this.#owner.handleEvent(event, now)
   }
 
-  #onAnswer(answer: Event<'saved' | 'refused'>, now: Instant): void {
-    if (this.#saves.onAnswer(answer, this.conn, now)) return
+  #onRefused(answer: Event<'refused'>, now: Instant): void {
     if (answer.call !== OWN_CALL) this.#owner.handleEvent(answer, now)
-    else if (answer.kind === 'refused')
-      this.#onClosed({ kind: 'closed', reason: 'refused', detail: answer.reason }, now)
+    else this.#onClosed({ kind: 'closed', reason: 'refused', detail: answer.reason }, now)
   }
 
   #onPong(pong: Event<'pong'>, now: Instant): void {
@@ -366,8 +356,8 @@ export class FailoverManager implements CallSink {
     const { end, lease } = this.conn
     const isStalled = !this.isBlocked && now >= (lease.stalledAt ?? Number.POSITIVE_INFINITY)
     const mayMove = this.#mayMove(now)
-    // A saved or registered session keeps trying even without locks, because the cluster would wait for it.
-    const isAwaited = this.#saves.isWanted || now < lease.extension.until
+    // A registered session keeps trying even without locks, because the cluster would wait for it.
+    const isAwaited = now < lease.extension.until
     const isNeeded = now < lease.until && (!this.ledger.isEmpty || isAwaited)
     const isInVain = !isNeeded && this.next.isBackingOff && this.#options.isRelied?.() !== true
     if (end !== undefined && (!mayMove || isInVain)) this.#giveUp(end, now)
@@ -384,17 +374,14 @@ export class FailoverManager implements CallSink {
   #search(mayMove: boolean, isStalled: boolean, now: Instant): void {
     const { end, isLeaving } = this.conn
     const isInTrouble = end !== undefined || isLeaving || isStalled
-    this.#wantsStandby ||= this.#saves.wantsStandby
     const standby: Goal = this.#wantsStandby && this.canMove ? 'spare' : undefined
     this.next.watch(mayMove && isInTrouble ? 'move' : standby, now)
-    this.#saves.watch(this.next, now)
   }
 
   #attach(conn: NodeConnection, now: Instant): void {
     // A pause of one node can delay the renewals of all. Against a stale lease, any candidate would win then.
     if (this.conn.end === undefined && !this.conn.isLeaving) this.#owner.ping(now)
     this.#sendAttach(conn, this.ledger.locks.size)
-    this.#saves.onAttach(conn, this.conn)
     this.#timeout.beforeAttach(conn, this.conn, now)
     conn.ping(now)
   }
@@ -403,8 +390,7 @@ export class FailoverManager implements CallSink {
     this.#route = this.#routes?.nextRoute() ?? this.#route + 1
     if (this.#introduction !== undefined) conn.send(this.#introduction)
     const secret = this.#options.offer?.secret ?? ''
-    const { outliveMs } = conn.params
-    conn.send({ kind: 'attach', call: OWN_CALL, secret, route: this.#route, locks, outliveMs })
+    conn.send({ kind: 'attach', call: OWN_CALL, secret, route: this.#route, locks, outliveMs: 0 })
   }
 
   #confirm(next: NodeConnection, now: Instant): void {
@@ -432,7 +418,6 @@ export class FailoverManager implements CallSink {
     this.#replay = undefined
     this.#lastEvent = undefined
     last.hangUp({ close: false })
-    this.#saves.onMoved(now)
     for (const event of settle(this.ledger)) this.#owner.handleEvent(event, now)
     this.#timeout.onMoved(next, last, inherits, now)
     this.#sentBefore = this.ledger.sentTotal
@@ -463,7 +448,7 @@ export class FailoverManager implements CallSink {
   sendLastCalls(): void {
     if (this.#phase !== 'serving' || this.#shared?.isTaken) return
     for (const { asked, state } of this.ledger.calls.values())
-      if (state === 'unsent' && asked.call.kind !== 'save') this.conn.send(asked.call)
+      if (state === 'unsent') this.conn.send(asked.call)
   }
 
   /** Takes no further event, and begins no failover. The connections stay open until `end`. */

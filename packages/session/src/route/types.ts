@@ -8,10 +8,9 @@ import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import type { Offer } from '../model/offer.ts'
 import type { NodeSearch } from './node-search.ts'
 
-/** A connection to a node. The caller numbers its connections. `outliveMs` is that of its `SessionPort`. */
+/** A connection to a node. The caller numbers its connections. */
 export interface Connection {
   readonly connection: number
-  readonly outliveMs: Millis
 }
 
 /** A session's inputs from its connections and its clock. */
@@ -75,9 +74,8 @@ export interface FailoverOwner {
   onBroken(reason: string): void
 }
 
-/** Reserved ids for the failover manager's own calls, too high for a program's counter to reach. */
+/** The reserved id for the failover manager's own calls, too high for a program's counter to reach. */
 export const OWN_CALL: number = Number.MAX_SAFE_INTEGER
-export const OWN_SAVE: number = OWN_CALL - 1
 
 /**
  * The call id of keepalive pings, which shows the node that the program is stalled. A program numbers its

@@ -15,7 +15,7 @@ interface Exemption<Facts> {
 
 /** Which losses the world's faults may cause, as in its options. */
 interface Faults {
-  readonly mayLose: 'nothing' | 'no lock' | 'unsaved locks' | undefined
+  readonly mayLose: 'nothing' | 'no lock' | undefined
 }
 
 function when<Facts>(limit: string, applies: (facts: Facts) => boolean): Exemption<Facts> {
@@ -40,10 +40,9 @@ export const EXEMPTIONS = {
   ),
 
   // --- a lock is lost ---
-  'lock-lost-in-faults': when<Faults & { isBackedUp: boolean; exceedsTolerance: boolean }>(
+  'lock-lost-in-faults': when<Faults & { exceedsTolerance: boolean }>(
     'It stays, if the client reaches a node within',
-    ({ mayLose, isBackedUp, exceedsTolerance }) =>
-      exceedsTolerance && (mayLose === undefined || (mayLose === 'unsaved locks' && !isBackedUp)),
+    ({ mayLose, exceedsTolerance }) => exceedsTolerance && mayLose === undefined,
   ),
   'granted-unregistered': when<
     Faults & { wasGrantedInFailure: boolean; exceedsStallTolerance: boolean }

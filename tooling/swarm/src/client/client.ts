@@ -298,8 +298,6 @@ class VirtualClient implements Client {
         break
       case 'completed':
         this.#onCompleted(output.completion, session)
-        if (output.completion.call % 3 === 0 && output.completion.outcome === 'granted')
-          session.save()
         break
       case 'answered':
         if (output.answer === undefined) this.openCalls.delete(output.asked.call.call)

@@ -79,8 +79,6 @@ export interface ClientSetup {
   readonly hasThread: boolean
   /** True if that thread asks for no extension of the lease, as with `mayBlockMs`. */
   readonly limitsBlocks?: boolean
-  /** False for a client that never asks a single node to back its locks up. */
-  readonly backsUp?: boolean
   /** The mean lifetime of a connection that is broken at random, ms. Default 4,000. */
   readonly connectionMs?: Millis | undefined
   /** True when a session that can fail over must keep its locks through all faults of the world. */

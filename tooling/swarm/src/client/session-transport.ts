@@ -81,7 +81,7 @@ export class SessionTransport {
   }
 
   #parameters(connection: number): Terms {
-    return { connection, outliveMs: this.#setup.outliveMs || 10_000 }
+    return { connection }
   }
 
   #connect(reader: Reader, node?: string): number {

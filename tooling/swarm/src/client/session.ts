@@ -168,12 +168,6 @@ export class VirtualSession {
     )
   }
 
-  /** As `lock.backUp()` does. */
-  save(): void {
-    if (this.#setup.backsUp === false) return
-    this.put({ kind: 'call', call: { kind: 'save', call: this.nextNumber() } })
-  }
-
   nextNumber(): number {
     return this.#machine.nextNumber()
   }

@@ -15,7 +15,7 @@ const bugs: readonly Bug[] = [
     name: 'killed-agent-frees-at-once',
     seed: 37,
     file: 'packages/client/src/cluster/connect.ts',
-    find: '{ ...options, outliveMs: OUTLIVE_MS }',
+    find: '{ ...options, outliveMs: Infinity }',
     replace: 'options',
     note: 'on loopback the end of the agent frees locks that its program still trusts',
   },

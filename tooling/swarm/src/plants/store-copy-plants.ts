@@ -122,7 +122,7 @@ export const storeCopyPlants: readonly Bug[] = [
   {
     name: 'old-write-counts-as-present',
     file: `${folder}/by-store/bootstrap.ts`,
-    find: 'state.now < writtenAt + watchMs(state)',
+    find: 'at < writtenAt + watchMs(state)',
     replace: 'Number.isFinite(writtenAt)',
     note: 'a machine takes its last write for the present record, however long ago that was',
     schedule: 'restored-under-another-machine',

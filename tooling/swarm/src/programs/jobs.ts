@@ -199,7 +199,6 @@ const steady: Job = async (context) => {
     const goesDeeper = key.split('/').length < 4 && random.chance(1, 2)
     await holding(context, entry, async () => {
       const isUrgent = random.chance(1, 2)
-      if (isUrgent) entry.isBackedUp = await entry.lock.backUp()
       await (goesDeeper ? below() : delay(random.below(isUrgent ? 4_000 : 20_000)))
     })
   }

@@ -10,8 +10,7 @@
  * - A cached lock that blocks another one gets its blocking notice.
  * - Each call ends within its timeout, and only with an error that a logged fault or another program explains.
  * - In `rolling-restarts` no lock is lost, no call fails, and no request loses its queue position.
- * - In `one-node-fails` and `all-crash-in-grace` no lock is lost either. In `killed-alone` a program keeps
- *   its locks once `backUp` has returned true.
+ * - In `one-node-fails`, `all-crash-in-grace` and `killed-alone` no lock is lost either.
  * - After `close` nothing keeps a process alive, and the nodes have only orphans of the program.
  */
 
@@ -48,9 +47,6 @@ export interface Entry<Kind extends Held = Held> {
   readonly share?: { readonly weight: number; readonly slots: number }
   /** True if the program has asked to lose the lock after `maxHoldMs`. */
   readonly hasHoldLimit?: boolean
-
-  /** True when `backUp` has confirmed that the lock survives its node. */
-  isBackedUp?: boolean
   isOfCallback?: boolean
 }
 
@@ -184,16 +180,16 @@ export class ProgramChecker {
   }
 
   #assertMayLose(entry: Entry, error: LockLostError): void {
-    const { process, key, isBackedUp = false } = entry
+    const { process, key } = entry
     const { program, observed } = process
     this.#judged.add(error)
     this.note(program, `lost ${key}`, String(error))
     if (this.#isLostWithRight(program, error) || this.#isRevoked(program, error)) return
     const timeoutMs = Math.min(process.timeoutMs, grantedTimeoutMs(this.#world))
     const exceedsTolerance = this.#exceeds(process, timeoutMs)
-    if (this.isExempt('lock-lost-in-faults', { isBackedUp, exceedsTolerance })) return
+    if (this.isExempt('lock-lost-in-faults', { exceedsTolerance })) return
     // The loss of one session ends all locks of its program.
-    const grants = isBackedUp || timeoutMs === 0 ? [] : [...observed.unregisteredGrants.values()]
+    const grants = timeoutMs === 0 ? [] : [...observed.unregisteredGrants.values()]
     const unregistered = {
       wasGrantedInFailure: grants.some((at) =>
         this.faults.hadFailure(program, at, at + REGISTER_MS),

@@ -163,8 +163,7 @@ export const orphanAdopter: Job = async (context) => {
   checker.enter(entry)
   checker.assertNewest(entry)
   await holding(context, entry, async () => {
-    if (random.chance(1, 2)) entry.isBackedUp = await lock.backUp()
-    await delay(entry.isBackedUp === true ? random.below(3_000) : drawHoldMs(random))
+    await delay(random.chance(1, 2) ? random.below(3_000) : drawHoldMs(random))
   })
 }
 

@@ -70,6 +70,7 @@ import { crashLoops } from './sessions/crash-loops.ts'
 import {
   allCrashInGrace,
   allCrashOnStore,
+  graceOfAnOlderNode,
   oldestLeaveInGrace,
   recordLostInGrace,
   viewInGrace,
@@ -189,6 +190,7 @@ export const schedules: readonly Schedule[] = [
   newcomerUnknown,
   clientsDieInMoves,
   allCrashInGrace,
+  graceOfAnOlderNode,
   allCrashOnStore,
   recordLostInGrace,
   viewInGrace,

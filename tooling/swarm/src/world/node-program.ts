@@ -54,8 +54,6 @@ export function createNodeProgram(
         // Another cluster has used the port, and left its restart file.
         markedAt: options.sharesPort && random.fork('port').chance(1, 4) ? 1e12 : undefined,
         idOf,
-        // Has an effect only where a script writes the node's last record.
-        quickStart: true,
         limits: limitsOf(options, random),
         engineLimits: {
           portion: options.portion,

@@ -96,7 +96,9 @@ export interface SwarmOptions {
   /**
    * `restartMs` is 0 unless a script sets it, because these nodes bootstrap a cluster sooner than real ones.
    */
-  readonly nodeLimits: Pick<NodeLimits, 'sessionLeaseMs' | 'drainMs' | 'restartMs'>
+  readonly nodeLimits: Pick<NodeLimits, 'sessionLeaseMs' | 'drainMs'> & {
+    readonly restartMs: Millis
+  }
   /** True when each start of a node has a session lease of its own: half, all or twice that of `nodeLimits`. */
   readonly leasesDiffer: boolean
   /** Chunk size: how many items of a long task a lock engine processes in one turn. */
@@ -147,7 +149,7 @@ export interface SwarmOptions {
    */
   readonly calm: boolean
   /** What the faults of a script may cost a program. Default: any lock and any call. */
-  readonly mayLose?: 'nothing' | 'no lock' | 'unsaved locks'
+  readonly mayLose?: 'nothing' | 'no lock'
   /** True when each program holds one lock for long, and takes many short ones meanwhile. */
   readonly hasLeaders?: boolean
   /** All programs block their event loops: now and then, or in short steps without a rest. Default: some do either. */

@@ -19,8 +19,8 @@ export async function timing(
     terminal.print(terminal.json ? toJson({ timing: current.join(' ') }) : current.join(' '))
     return EXIT.ok
   }
-  if (words.some((word) => fieldOf(word) === 'graceMs' && word !== 'graceMs=0'))
-    throw usageError('graceMs can only be set to 0: use the session timeout, sessionTimeoutMs')
+  if (words.some((word) => fieldOf(word) === 'graceMs'))
+    throw usageError('graceMs no longer exists: use the session timeout, sessionTimeoutMs')
   const fields = words.map(fieldOf)
   const kept = (await currentTiming(cluster)).filter((word) => !fields.includes(fieldOf(word)))
   const timeout = kept.filter((word) => fieldOf(word) === 'sessionTimeoutMs')

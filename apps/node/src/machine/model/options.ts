@@ -1,6 +1,6 @@
 /** The configuration and limits of the node's state machine, and their defaults. */
 import type { EngineLimits } from '@holdfast/lock-engine/internal'
-import type { MembershipOptions } from '@holdfast/membership'
+import { type MembershipOptions, ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import type { Millis } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 
@@ -17,11 +17,6 @@ export interface NodeLimits {
    * shutdown's time limit while a program has yet to fail over.
    */
   readonly drainMs?: Millis
-  /**
-   * How long clients keep their locks while a single-node cluster restarts, in ms. Requires a data directory
-   * and no peers. Default and maximum 10,000. With 0, locks are lost when the node stops.
-   */
-  readonly restartMs: Millis
   /** Maximum sessions per node. Only failovers and administrators may exceed it. Default 10,000. */
   readonly sessionsMax: number
   /**
@@ -43,10 +38,16 @@ export interface HostLimits extends Pick<EngineLimits, 'locksInMemory'> {
   readonly channelsMax?: number
 }
 
+/** What only simulations set, because their clusters bootstrap sooner than real ones. */
+export interface SimulatedLimits {
+  /** How long a restarted single node waits for its saved sessions. With 0 it saves none. Default 10,000. */
+  readonly restartMs?: Millis
+}
+
 /** The configuration of one incarnation of a node. */
 export interface NodeMachineOptions {
   readonly membership: MembershipOptions
-  readonly limits?: Partial<NodeLimits> & HostLimits
+  readonly limits?: Partial<NodeLimits> & HostLimits & SimulatedLimits
   /**
    * The time of the restart file, in ms since 1970: when the previous node at this address saved sessions whose leases
    * may still be valid, possibly in another record.
@@ -54,11 +55,6 @@ export interface NodeMachineOptions {
   readonly markedAt?: number | undefined
   /** Wall-clock time, in ms since 1970. Used to compute the age of saved locks. */
   readonly timeOfDay?: number
-  /**
-   * With true the record notes a clean shutdown. If all nodes had one, their restart does not wait for the session
-   * timeout. Safe only if no record is replaced by an older copy within that time.
-   */
-  readonly quickStart?: boolean | undefined
   /** With true the cluster has neither a disk nor a store, so it refuses tickets, markers and persistent locks. */
   readonly isDiskless?: boolean
   /** The release of this node, for its status. */
@@ -77,7 +73,6 @@ export interface NodeMachineOptions {
 
 export const NODE_LIMITS: NodeLimits = {
   sessionLeaseMs: 10_000,
-  restartMs: 10_000,
   sessionsMax: 10_000,
   heldCallsMax: 10_000,
   reportedLocksMax: 1_000,
@@ -91,7 +86,7 @@ export function engineLimitsOf(options: NodeMachineOptions): Partial<EngineLimit
 /** How long the next incarnation keeps saved locks. 0 for a node that saves none. */
 export function keptMsOf(options: NodeMachineOptions): Millis {
   const { seeds, inMemory = false } = options.membership
-  return inMemory || seeds.length > 0 ? 0 : limitsOf(options).restartMs
+  return inMemory || seeds.length > 0 ? 0 : (options.limits?.restartMs ?? ORDERED_PROMISE_MAX)
 }
 
 export function limitsOf(options: NodeMachineOptions): NodeLimits & HostLimits {

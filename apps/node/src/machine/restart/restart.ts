@@ -7,7 +7,7 @@ import type { NodeInput } from '../model/inputs.ts'
 import type { NodeMachineOptions } from '../model/options.ts'
 import { isUnfinished, type Route } from '../routes/route-table.ts'
 import { type RestartParts, Restoring } from './restoring.ts'
-import { WRITE_THE_LIST, WRITE_TO_SAVE, WRITE_TO_SHRINK } from './saved-record.ts'
+import { WRITE_THE_LIST, WRITE_TO_ERASE, WRITE_TO_SAVE, WRITE_TO_SHRINK } from './saved-record.ts'
 import { SavedSessions } from './saved-sessions.ts'
 import { Saving } from './saving.ts'
 import { WriteAhead } from './write-ahead.ts'
@@ -18,12 +18,10 @@ export class Restart {
   readonly saving: Saving
   readonly writeAhead: WriteAhead
   readonly #node: RestartParts
-  readonly #isQuick: boolean
   #expectsPeers: boolean
 
   constructor(node: RestartParts, options: NodeMachineOptions) {
     this.#node = node
-    this.#isQuick = options.quickStart === true
     this.restoring = new Restoring(node, options)
     this.list = new SavedSessions(node, this.restoring)
     this.saving = new Saving(node, this.restoring, this.list)
@@ -50,13 +48,14 @@ export class Restart {
       if (isOver && (this.#expectsPeers || carried.isBurden)) carried.dropAll() // K4
     }
     this.writeAhead.write()
+    this.#node.note.watch(this.#node.routes.registry)
   }
 
   /** Call this when any write of the record has ended. Returns true if the membership must learn of it. */
   onStored(input: Extract<NodeInput, { kind: 'stored' | 'store-failed' }>, now: Instant): boolean {
     const isStored = input.kind === 'stored'
     if (isStored) this.#node.record.noteTime(input.timeOfDay, now)
-    if (isStored) this.#node.record.isClean = false
+    if (input.write === WRITE_TO_ERASE) this.#onErased(isStored)
     if (input.write === WRITE_THE_LIST) this.list.onStored(isStored, now)
     if (input.write === WRITE_TO_SHRINK && isStored) this.writeAhead.onStored()
     if (input.write === WRITE_TO_SAVE) this.saving.end(isStored, now)
@@ -64,10 +63,15 @@ export class Restart {
     return input.write > WRITE_TO_SAVE || (input.write === WRITE_TO_SHRINK && !isStored)
   }
 
+  #onErased(isStored: boolean): void {
+    this.#node.note.onErased(isStored)
+    if (isStored) this.#node.routes.onNoteErased()
+  }
+
   /** Notes a clean shutdown, unless a client may rely on an extension of this or an earlier incarnation (T8). */
   lastRecord(now: Instant): unknown {
     const { routes, engine, record } = this.#node
-    if (!this.#isQuick || !routes.registry.isClean) return undefined
+    if (!routes.registry.isClean) return undefined
     const isRelied = (route: Route): boolean =>
       route.extendedUntil > now &&
       !route.isGivenUp &&

@@ -20,6 +20,7 @@ import type { Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
 import type { SessionManager } from '../sessions/session-manager.ts'
 import type { SavedLocks, SavedProgram } from './carried-state.ts'
+import type { ExtensionNote } from './extension-note.ts'
 import { type Saved, type SavedRecord, UNKNOWN } from './saved-record.ts'
 
 /** A restart file that is newer than the record's save by more than this belongs to a different save. */
@@ -34,6 +35,7 @@ export interface RestartParts {
   readonly record: SavedRecord
   readonly sessionManager: SessionManager
   readonly routes: Routes
+  readonly note: ExtensionNote
   /** How long the next incarnation waits for saved sessions. 0 if this one saves none. */
   readonly keptMs: Millis
   /** True when no other node is a member or a voter. */

@@ -2,7 +2,7 @@
  * Saved state that preserves locks across the restart of a single-node cluster. Clients reclaim their own
  * locks, so the record in the data directory needs only a list of sessions.
  *
- *     `saved-sessions.ts`  `lock.backUp()` ──► the session is saved ──► its leases last `keptMs`
+ *     `saved-sessions.ts`  a ping asks for an extension ──► the session is saved ──► it gets one
  *     `saving.ts`          graceful shutdown ──► saves sessions with locks, orphans and value blocks
  *                          ──► `closed` with `keptMs`
  *     `restoring.ts`       the next incarnation grants nothing until every saved session is serving,
@@ -106,7 +106,7 @@ const isSaved = hasShape<Saved>(
  */
 export const UNKNOWN: Saved = { keptMs: ORDERED_PROMISE_MAX, sessions: [] }
 
-/** Notes a clean shutdown: no lease of this node outlives it (T8 in `moves.md`). Every other write drops it. */
+/** Notes that no extension of this node is valid (T8 in `moves.md`). */
 const CLEAN: Saved = { format: 2, keptMs: 0, sessions: [], ids: [] }
 
 /** The membership numbers its writes from 1. */
@@ -115,12 +115,14 @@ const WRITE_TO_FORGET = -1
 export const WRITE_THE_LIST = -2
 export const WRITE_TO_SHRINK = -3
 export const WRITE_THE_LOG = -4
+const WRITE_THE_NOTE = -5
+export const WRITE_TO_ERASE = -6
 
 /** The record of a node: that of the membership, the saved locks, and the log of reservations. */
 export class SavedRecord implements Disk {
   log: StoredLog | undefined
-  /** True while the disk may still note the last incarnation's clean shutdown. */
-  isClean = false
+  /** True while each write notes that no extension is valid. */
+  hasNote = false
   readonly carried: CarriedState = new CarriedState()
   readonly #outbox: Outbox
   #membership: unknown
@@ -143,8 +145,8 @@ export class SavedRecord implements Disk {
     this.#written = saved
     if (saved !== undefined) this.#saved = isSaved(saved) ? (saved as Saved) : UNKNOWN
     if (this.#saved === UNKNOWN) this.#unreadable = saved
-    this.isClean = this.#saved?.keptMs === 0 && this.#saved.ids?.length === 0
-    if (this.isClean) this.#saved = undefined
+    this.hasNote = this.#saved?.keptMs === 0 && this.#saved.ids?.length === 0
+    if (this.hasNote) this.#saved = undefined
   }
 
   get membership(): unknown {
@@ -191,7 +193,13 @@ export class SavedRecord implements Disk {
     this.store(WRITE_TO_FORGET)
   }
 
-  /** The record with the note of a clean shutdown. */
+  /** Writes or erases the note. */
+  setNote(hasNote: boolean): void {
+    this.hasNote = hasNote
+    this.store(hasNote ? WRITE_THE_NOTE : WRITE_TO_ERASE)
+  }
+
+  /** The record with the note, for the end of a shutdown. */
   get asClean(): unknown {
     if (this.#saved !== undefined || this.#membership === undefined) return undefined
     return this.#with(CLEAN)
@@ -220,10 +228,11 @@ export class SavedRecord implements Disk {
     this.#membership = membership
     if (membership === undefined) return
     const whole = this.#saved && { ...this.#saved, ...this.carried.toWrite() }
-    this.#written = this.#unreadable ?? (whole && { format: formatOf(whole), ...whole })
+    const note = this.hasNote ? CLEAN : undefined
+    this.#written = this.#unreadable ?? (whole ? { format: formatOf(whole), ...whole } : note)
     const record = this.#with(this.#written)
     const mark =
-      write > WRITE_TO_SAVE || write === WRITE_TO_SHRINK
+      write > WRITE_TO_SAVE || write <= WRITE_TO_SHRINK
         ? {}
         : { hasSaved: write !== WRITE_TO_FORGET }
     this.#outbox.put({ kind: 'store', write, record, ...mark })

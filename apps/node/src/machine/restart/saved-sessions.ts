@@ -1,6 +1,6 @@
 /**
- * The sessions that a single-node cluster keeps on disk. Their leases last `keptMs` instead of ending with
- * the node's own, so their locks survive a crash. See `saved-record.ts` for the design.
+ * The registry of a node that has always been alone: the sessions that it keeps on disk. Their extensions outlast
+ * the node's own lease, so their locks survive a crash. See `saved-record.ts` for the design.
  *
  * Invariant (K1): an extended lease is granted only after the session's id is durable, and the id stays until
  * that lease expires or the client closes the session. If the lease came first and the node crashed before
@@ -16,14 +16,10 @@ import { WRITE_THE_LIST } from './saved-record.ts'
  */
 const RESTART_FILE_SLACK_MS: Millis = 5_000
 
-type OnEnd = (isSaved: boolean, now: Instant) => void
-
 interface Listed {
   /** When its last extended lease expires (K1). */
   until: Instant
   isWritten: boolean
-  /** True after `lock.backUp()`. Otherwise only extensions rest on this entry. */
-  isBackedUp?: boolean
 }
 
 export class SavedSessions {
@@ -31,7 +27,7 @@ export class SavedSessions {
   readonly #restoring: Restoring
   /** Ordered by lease expiry, earliest first. */
   readonly #listed = new Map<string, Listed>()
-  #saveRequests: { readonly id: string; readonly onEnd: OnEnd }[] = []
+  #saveRequests: { readonly id: string; readonly onSaved: () => void }[] = []
   /** The write that is under way. */
   #writing: { readonly at: Instant; readonly listed: readonly Listed[] } | undefined
   #isChanged = false
@@ -60,18 +56,10 @@ export class SavedSessions {
     )
   }
 
-  ask(id: string, onEnd: OnEnd, now: Instant): void {
-    if (!this.#mayGrantLease(now) || this.#restoring.waitsFullLease) {
-      onEnd(false, now)
-      return
-    }
-    const listed = this.#listed.get(id) ?? { until: now, isWritten: false }
-    listed.isBackedUp = true
-    if (this.#renewSaved(id, now) > 0) onEnd(true, now)
-    else this.#write(id, listed, onEnd, now)
+  has(id: string): boolean {
+    return this.#listed.get(id)?.isWritten === true
   }
 
-  /** The same for the session timeout, as the registry of a node that has always been alone. */
   extend(
     { id, phase }: Route,
     wantedMs: Millis,
@@ -80,35 +68,26 @@ export class SavedSessions {
   ): Extension | undefined {
     if (!this.#mayGrantLease(now) || this.#restoring.waitsFullLease) return undefined
     const forMs = Math.min(wantedMs, this.#node.keptMs)
-    if (this.#renewSaved(id, now) > 0) return { forMs, isRegistered: true }
+    if (this.#renewSaved(id, now)) return { forMs, isRegistered: true }
     // With this offer the client would keep its earlier extension (T5), which the disk may no longer cover.
     if (phase === 'attached' && !this.#restoring.awaited.has(id)) return undefined
     const listed = this.#listed.get(id) ?? { until: now, isWritten: false }
-    this.#write(id, listed, (isSaved) => isSaved && onSaved(), now)
+    this.#renew(id, listed, now)
+    this.#saveRequests.push({ id, onSaved })
+    this.#isChanged = true
     return { forMs, isRegistered: false }
   }
 
-  #write(id: string, listed: Listed, onEnd: OnEnd, now: Instant): void {
-    this.#renew(id, listed, now)
-    this.#saveRequests.push({ id, onEnd })
-    this.#isChanged = true
-  }
-
-  /** Returns the base lease of a session with a backup, or 0, and records that lease as granted. */
-  promiseMs(id: string, now: Instant): Millis {
-    return this.#listed.get(id)?.isBackedUp === true ? this.#renewSaved(id, now) : 0
-  }
-
-  #renewSaved(id: string, now: Instant): Millis {
+  #renewSaved(id: string, now: Instant): boolean {
     const listed = this.#listed.get(id)
     if (
       listed?.isWritten !== true ||
       now > this.#writtenAt + RESTART_FILE_SLACK_MS ||
       !this.#mayGrantLease(now)
     )
-      return 0 // K1
+      return false // K1
     this.#renew(id, listed, now)
-    return this.#node.keptMs
+    return true
   }
 
   #renew(id: string, listed: Listed, now: Instant): void {
@@ -174,10 +153,9 @@ export class SavedSessions {
     const saveRequests = this.#saveRequests
     this.#saveRequests = []
     for (const ask of saveRequests) {
-      const isSaved = this.#renewSaved(ask.id, now) > 0
-      if (!isSaved && this.#isChanged && this.#listed.has(ask.id) && !this.#isFrozen)
+      if (this.#renewSaved(ask.id, now)) ask.onSaved()
+      else if (this.#isChanged && this.#listed.has(ask.id) && !this.#isFrozen)
         this.#saveRequests.push(ask)
-      else ask.onEnd(isSaved, now)
     }
   }
 

@@ -15,6 +15,11 @@ interface Pending {
   timer?: { readonly until: Instant; readonly drift: number }
 }
 
+/** Only the entry for the grace period has no id, and a route. T8 and T9 say nothing about its leases. */
+export function isInGrace({ entry }: Pending): boolean {
+  return entry.id === '' && entry.route > 0
+}
+
 export class PendingEntries {
   readonly #byId = new Map<string, readonly Pending[]>()
   #hasUnstarted = false
@@ -60,7 +65,8 @@ export class PendingEntries {
     for (const id of this.#byId.keys())
       this.filter(id, (pending) => {
         const { entry, goneAt = now } = pending
-        pending.timer ??= { until: Math.min(now + entry.waitMs * drift, endAt(goneAt)), drift }
+        const latest = isInGrace(pending) ? Infinity : endAt(goneAt)
+        pending.timer ??= { until: Math.min(now + entry.waitMs * drift, latest), drift }
         const { until } = pending.timer
         if (until > now) this.#nextAt = Math.min(this.#nextAt, until)
         return until > now

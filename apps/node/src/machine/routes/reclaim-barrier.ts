@@ -2,8 +2,8 @@
  * The barrier that holds back recovery after a view change until the clients of lost nodes have reclaimed
  * their locks or lost their leases.
  *
- * A member's *grace has elapsed* once its view is active, the grace period for lost nodes is over, and its
- * registry awaits no session of theirs (`session-registry.ts`). No
+ * A member's *grace has elapsed* once its view is active, and its
+ * registry awaits no session of a lost node (`session-registry.ts`). No
  * lease from a node outside the view is valid after that, so every lock that a client relies on belongs to a
  * route (a session's attachment to one node) at some member.
  *
@@ -22,13 +22,7 @@
  */
 import type { Membership, View } from '@holdfast/membership'
 import { waitOutMs } from '@holdfast/membership/internal'
-import {
-  type Epoch,
-  earliestOf,
-  type Instant,
-  type Millis,
-  type NodeId,
-} from '@holdfast/primitives'
+import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
 import { isUnfinished, type Route, type RouteTable } from './route-table.ts'
 import type { SessionRegistry } from './session-registry.ts'
 
@@ -64,9 +58,6 @@ export class ReclaimBarrier {
    * period.
    */
   #isJoining = true
-  /** The grace period that starts when the next view is known to be active. */
-  #pendingGraceMs: Millis = 0
-  #graceUntil: Instant | undefined
   #report: Report = { stage: 'not-due' }
   /** The members that have sent `reclaims-done` in this view. */
   readonly #done = new Set<NodeId>()
@@ -77,17 +68,12 @@ export class ReclaimBarrier {
   }
 
   install(view: View): void {
-    if (needsGrace(view)) this.#beginGrace(view)
-    if (this.#isJoining && hasLostOldest(this.#view, view)) this.#beginGrace(view)
+    if (needsGrace(view)) this.#registry.awaitGrace(view)
+    if (this.#isJoining && hasLostOldest(this.#view, view)) this.#registry.awaitGrace(view)
     this.#view = view
     this.hasGraceElapsed = false
     this.#report = { stage: 'not-due' }
     this.#done.clear()
-  }
-
-  #beginGrace(view: View): void {
-    const graceMs = Math.max(view.timing.graceMs ?? 0, view.former?.graceMs ?? 0)
-    this.#pendingGraceMs = Math.max(this.#pendingGraceMs, waitOutMs(view, graceMs))
   }
 
   /** Returns true once in each view: when this node has to send `reclaims-done`. The caller runs `passes` in chunks. */
@@ -95,7 +81,7 @@ export class ReclaimBarrier {
     this.#registry.pending.date(now)
     if (this.#view === undefined || !this.#registry.isInformed) return false // T6
     // This node has to wait anyway, and the awaited clients may know no other.
-    if (this.#isJoining && !this.#registry.isSettled) this.#beginGrace(this.#view)
+    if (this.#isJoining && !this.#registry.isSettled) this.#registry.awaitGrace(this.#view)
     if (this.#isJoining) this.#isJoining = !this.#coversEarlierGrace()
     this.hasGraceElapsed ||= this.#checkGraceElapsed(now)
     this.hasOpened ||= this.#isOpen
@@ -124,7 +110,7 @@ export class ReclaimBarrier {
 
   #coversEarlierGrace(): boolean {
     if (!this.#registry.isSettled) return true
-    return this.#isOpen || this.#pendingGraceMs > 0 || this.#node.awaitsClients()
+    return this.#isOpen || this.#node.awaitsClients()
   }
 
   /**
@@ -147,12 +133,6 @@ export class ReclaimBarrier {
     this.#registry.pending.run(waitOutMs(this.#view, 1), now, (goneAt) =>
       membership.extensionsEndAt(goneAt),
     )
-    // A further view does not shorten the wait.
-    if (this.#pendingGraceMs > 0)
-      this.#graceUntil = Math.max(this.#graceUntil ?? now, now + this.#pendingGraceMs)
-    this.#pendingGraceMs = 0
-    if (now < (this.#graceUntil ?? now)) return false
-    this.#graceUntil = undefined
     if (!this.#registry.isSettled) return false // T4
     return !this.#node.awaitsClients()
   }
@@ -173,8 +153,7 @@ export class ReclaimBarrier {
   }
 
   deadline(now: Instant): Instant | undefined {
-    const graceUntil = (this.#graceUntil ?? now) > now ? this.#graceUntil : undefined
-    return earliestOf(graceUntil, this.#registry.pending.deadline(now))
+    return this.#registry.pending.deadline(now)
   }
 }
 

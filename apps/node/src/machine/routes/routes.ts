@@ -25,18 +25,20 @@ import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
 import { Fifo } from '@holdfast/primitives/internal'
 import type { SessionNumber } from '../model/inputs.ts'
 import type { NodeFact } from '../model/outputs.ts'
+import type { ExtensionNote } from '../restart/extension-note.ts'
 import { SessionWaitWatch } from './awaited-sessions.ts'
 import { BroadcastRounds } from './broadcast-rounds.ts'
 import { MOVE_MS_MAX, MoveTimeout } from './move-timeout.ts'
 import { Pins, type PinsContext } from './pins.ts'
 import { ReclaimBarrier, type ReclaimBarrierContext } from './reclaim-barrier.ts'
 import { Registrations } from './registrations.ts'
-import type { RouteAsk, RouteMessage } from './route-messages.ts'
+import type { RegistryList, RouteAsk, RouteMessage } from './route-messages.ts'
 import { type Route, RouteTable } from './route-table.ts'
 import { longestWaitMs, SessionRegistry } from './session-registry.ts'
 
 export interface RoutesContext extends ReclaimBarrierContext, PinsContext {
   readonly self: string
+  readonly note: ExtensionNote
   send(to: NodeId, message: RouteMessage, now: Instant): void
   observe(fact: NodeFact): void
   /** Ends the session here, and has the engine forget its locks. */
@@ -320,7 +322,7 @@ export class Routes {
     else if (message.kind === 'route-unregister')
       this.registry.onUnregister(from, message.id, message.route)
     else if (epoch !== this.#view?.epoch) return
-    else if (message.kind === 'registry-list') this.registry.onList(from, message)
+    else if (message.kind === 'registry-list') this.#onList(from, message)
     else if (message.kind === 'reclaims-done') this.barrier.onDone(from)
     else if (message.kind === 'route-answer') this.rounds.onAnswer(from, message.ask)
     else {
@@ -329,8 +331,19 @@ export class Routes {
     }
   }
 
+  #onList(from: NodeId, list: RegistryList): void {
+    this.registry.onList(from, list)
+    const entries = [...list.own, ...list.pending]
+    if (entries.some(({ id }) => id !== '')) this.#node.note.eraseOnDisk()
+  }
+
+  onNoteErased(): void {
+    this.#passes.push(this.#answerAllDue())
+  }
+
   #onAsk(request: PendingRequest, now: Instant): void {
-    const { what, id } = request.message
+    const { what, id, entry } = request.message
+    if (entry !== undefined) this.#node.note.eraseOnDisk()
     this.registry.onAsk(request.from, request.message)
     if (what === 'roll-call') this.pins.onPoll(id, request.message.route, now)
     for (const route of what === 'move' ? this.#earlier(request) : []) {
@@ -366,7 +379,7 @@ export class Routes {
 
   #mayAnswer(request: PendingRequest): boolean {
     const { what, id, route } = request.message
-    if (what === 'register') return true
+    if (what === 'register') return request.own === undefined || !this.#node.note.stands // T8
     if (what === 'move')
       return this.#earlier(request).every(
         ({ phase, hasRecords }) => phase !== 'replaced' || !hasRecords,

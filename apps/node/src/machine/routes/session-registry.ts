@@ -12,7 +12,7 @@ import type { View } from '@holdfast/membership'
 import { extensionMs, outlastMs, type ViewMember } from '@holdfast/membership/internal'
 import type { Instant, Millis, NodeId } from '@holdfast/primitives'
 import { hasAlwaysBeenAlone } from '../model/engine-view.ts'
-import { PendingEntries } from './pending-entries.ts'
+import { isInGrace, PendingEntries } from './pending-entries.ts'
 import {
   LIST_ENTRIES_MAX,
   type RegistryEntry,
@@ -32,6 +32,8 @@ interface OfMember {
 
 /** Stands for all sessions that no member knows of. No failover removes it, because no session has this id. */
 const UNKNOWN = { id: '', route: 0, node: '' }
+/** Stands for the clients of nodes of 0.5.0 with a grace period, which are in no registry. */
+const IN_GRACE = { ...UNKNOWN, route: 1 }
 
 /** The longest wait of an entry. 0 in a view that needs no registry. */
 export function longestWaitMs(view: View): Millis {
@@ -43,7 +45,7 @@ export function longestWaitMs(view: View): Millis {
 export class SessionRegistry {
   readonly pending: PendingEntries = new PendingEntries()
   isInformed = false
-  /** `isClean` as of the last view, or of the last incarnation's shutdown. */
+  /** `isClean` as of the last view, or as the note on the disk says. */
   wasClean = false
   #members = new Map<NodeId, OfMember>()
   #clusterId: string | undefined
@@ -58,6 +60,11 @@ export class SessionRegistry {
   /** True when no former member's extension can be valid. */
   get isSettled(): boolean {
     return this.isInformed && this.pending.isEmpty
+  }
+
+  /** True when no extension of any member, present or former, can be valid. */
+  get isEmpty(): boolean {
+    return this.isSettled && this.#members.values().every(({ entries }) => entries.size === 0)
   }
 
   /** True once no extension of this node's earlier incarnations can be valid. */
@@ -77,6 +84,7 @@ export class SessionRegistry {
     this.#moved.clear()
     // A bootstrap has waited for the leases of any earlier cluster.
     this.isInformed ||= members.length === 0 || self.joined === 1
+    this.isInformed ||= view.store?.noExtensions === true // T8
     const isOtherCluster = view.clusterId !== (this.#clusterId ?? view.clusterId)
     this.#clusterId = view.clusterId
     if (members.length === 0) return
@@ -100,6 +108,12 @@ export class SessionRegistry {
 
   #awaitUnknown(): void {
     this.pending.add({ ...UNKNOWN, waitMs: this.#longestWaitMs }) // T7
+  }
+
+  /** A node of 0.5.0 lengthens every lease by the agreed grace period, so a recovery after its loss waits that out. */
+  awaitGrace({ timing, former }: View): void {
+    const waitMs = Math.ceil(Math.max(timing.graceMs ?? 0, former?.graceMs ?? 0))
+    if (waitMs > 0) this.pending.add({ ...IN_GRACE, waitMs }) // T10
   }
 
   /** This member's list for the view that it has just installed. No later message may overtake it. */
@@ -129,7 +143,7 @@ export class SessionRegistry {
     this.#listsDue -= 1
     if (this.#listsDue > 0) return
     if (!this.#hasInformedList) this.#awaitUnknown()
-    if (this.#uncleanCount === 0) this.pending.filter(UNKNOWN.id, () => false) // T8
+    if (this.#uncleanCount === 0) this.pending.filter(UNKNOWN.id, isInGrace) // T8
     this.isInformed = true
     this.#moved.clear()
   }

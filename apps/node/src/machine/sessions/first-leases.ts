@@ -38,7 +38,7 @@ export class FirstLeases {
     if (!this.#barrier.hasOpened && view !== undefined && longestWaitMs(view) > 0) return false
     const leftMs = this.#membership.leaseRemaining(now)
     const enoughMs = (leaseMs(timing) - timing.heartbeatMs) * ENOUGH_PART
-    const isEnough = leftMs + (timing.graceMs ?? 0) >= enoughMs
+    const isEnough = leftMs >= enoughMs
     // Behind slow links each lease is short. A renewal shows that the node still has its peers.
     const isRenewed = now + leftMs > (this.#refusedWith.get(route) ?? Infinity) + ROUNDING_MS
     if (isEnough || isRenewed || isAlone(view, this.#self)) this.#admitted.add(route)

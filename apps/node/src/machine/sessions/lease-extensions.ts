@@ -27,7 +27,7 @@ export class LeaseExtensions {
     const known = registrations.of(route)
     // During a `move` the client counts offers at once (T5), so none may outlast the entry that it carries.
     const mostMs = known?.isComplete === false ? known.entry.waitMs : Infinity
-    const waitMs = Math.min(this.#waitMs(open, askedMs), mostMs)
+    const waitMs = Math.min(this.#waitMs(route, askedMs), mostMs)
     if (waitMs === 0) {
       if (registrations.isExpired(route, now)) registrations.end(route) // T3
       return undefined
@@ -42,6 +42,10 @@ export class LeaseExtensions {
     }
     if (hasAlwaysBeenAlone(membership.view))
       return this.#context.extendOnDisk(route, forMs, onEnd, now)
+    const { note } = this.#context
+    note.erase(now)
+    // The client would count this offer at once, and so before the round in which the note is erased (T5, T8).
+    if (route.phase === 'attached' && note.stands) return undefined
     if (!this.#hasEntry(route, waitMs)) {
       const entry = { id: route.id, route: route.number, waitMs, node: self, program: open.program }
       registrations.begin(route, entry, onEnd) // T2
@@ -52,8 +56,10 @@ export class LeaseExtensions {
   /** True when `offer` would cause no message and no write. */
   isSteady(open: OpenSession, askedMs: Millis, now: Instant): boolean {
     const { table, registrations } = this.#context.routes
-    const [route, waitMs] = [table.get(open.session), this.#waitMs(open, askedMs)]
+    const route = table.get(open.session)
     if (route === undefined) return true
+    const waitMs = this.#waitMs(route, askedMs)
+    if (waitMs > 0 && this.#context.note.stands) return false
     return waitMs === 0 ? !registrations.isExpired(route, now) : this.#hasEntry(route, waitMs)
   }
 
@@ -62,15 +68,12 @@ export class LeaseExtensions {
   }
 
   /** How long the extended lease outlasts the node's. 0 if the session gets no extension. */
-  #waitMs({ outliveMs }: OpenSession, askedMs: Millis): Millis {
+  #waitMs({ ofMember }: Route, askedMs: Millis): Millis {
+    // The branch of an embedded program relies on its own node's lease (Z1).
+    if (ofMember !== undefined) return 0
     const { membership, limits } = this.#context
     const { promiseMs, graceMs = 0, sessionTimeoutMs: agreedMs = 0 } = membership.timing
-    const sessionTimeoutMs = Math.min(
-      askedMs,
-      agreedMs,
-      outliveMs || Infinity,
-      limits.sessionLeaseMs,
-    )
+    const sessionTimeoutMs = Math.min(askedMs, agreedMs, limits.sessionLeaseMs)
     const timing = { promiseMs, graceMs, sessionTimeoutMs }
     return extensionMs(timing) > 0 ? Math.floor(outlastMs(timing)) : 0
   }

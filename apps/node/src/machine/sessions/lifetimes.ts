@@ -76,16 +76,12 @@ export class Lifetimes {
 
   /** Grants the session the longest possible base lease, and returns its duration. */
   grantLease(session: SessionNumber, now: Instant): Millis {
-    const { limits, routes, authorityMs, availableLeaseMs } = this.#context
+    const { limits, routes, authorityMs } = this.#context
     const [open, route] = [this.#sessions.get(session), routes.table.get(session)]
     if (route !== undefined && (open === undefined || !this.#mayGrantLease(route, now))) return 0
-    const mayActMs = route === undefined ? authorityMs(now) : availableLeaseMs(route.id, now)
+    const mayActMs = authorityMs(now)
     if (route !== undefined && mayActMs > 0 && !this.#firstLeases.admits(route, now)) return 0
-    const grantedMs = Math.min(
-      mayActMs,
-      open?.outliveMs || Number.POSITIVE_INFINITY,
-      limits.sessionLeaseMs,
-    )
+    const grantedMs = Math.min(mayActMs, limits.sessionLeaseMs)
     if (open !== undefined && grantedMs > 0) this.#leases.make(session, now + grantedMs)
     this.baseUntil = Math.max(this.baseUntil, now + grantedMs)
     if (route !== undefined) route.baseUntil = Math.max(route.baseUntil, now + grantedMs)

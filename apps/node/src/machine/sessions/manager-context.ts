@@ -7,6 +7,7 @@ import type { SessionCall, SessionEvent } from '@holdfast/session'
 import type { SessionNumber } from '../model/inputs.ts'
 import type { HostLimits, NodeLimits } from '../model/options.ts'
 import type { Outbox } from '../peers/outbox.ts'
+import type { ExtensionNote } from '../restart/extension-note.ts'
 import type { Extension, Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
 
@@ -27,11 +28,6 @@ export interface SessionManagerContext {
   authorityMs(now: Instant): number
   /** Why the node's lease is about to expire, if a more specific cause than quorum loss is known. */
   threat(now: Instant): string | undefined
-  /**
-   * Like `authorityMs`, for a session that can fail over. Extended by the grace period, or by being saved in
-   * a single-node cluster.
-   */
-  availableLeaseMs(id: string, now: Instant): Millis
   readonly routes: Routes
   readonly membership: Membership
   readonly idOf: ((secret: string) => string) | undefined
@@ -59,8 +55,9 @@ export interface SessionManagerContext {
     call: Extract<SessionCall, { readonly kind: 'reserve' | 'unreserve' }>,
     now: Instant,
   ): void
-  /** Saves the session in a single-node cluster. `onEnd` gets true once it is durable. */
-  save(id: string, onEnd: (isSaved: boolean, now: Instant) => void, now: Instant): void
+  /** True if the disk of a single node has the session. */
+  isSaved(id: string): boolean
+  readonly note: ExtensionNote
   /** The longest extended lease that may be offered now. */
   maxExtendedMs(now: Instant): Millis
   /** Registers the session in the data directory of a node that has always been alone. */

@@ -61,11 +61,10 @@ export class RouteCalls {
     if (error !== undefined) this.#sessionManager.end(open.session, 'refused', error, now)
   }
 
-  #onHandshake(open: OpenSession, { ticket, outliveMs }: Call<'ticket'>, now: Instant): void {
+  #onHandshake(open: OpenSession, { ticket }: Call<'ticket'>, now: Instant): void {
     const { engine, routes, idOf } = this.#sessionManager
     const { session } = open
     const offer = offerIn(ticket)
-    open.outliveMs = outliveMs
     if (offer === undefined || idOf === undefined || open.id !== undefined || open.hasCalled) return
     open.id = idOf(offer.secret)
     if (!offer.lasts) return
@@ -101,7 +100,7 @@ export class RouteCalls {
 
   #attach(
     open: OpenSession,
-    { secret, route: number, locks, outliveMs }: Call<'attach'>,
+    { secret, route: number, locks }: Call<'attach'>,
     now: Instant,
   ): string | undefined {
     const { self, engine, routes, idOf, takesSessions } = this.#sessionManager
@@ -123,7 +122,7 @@ export class RouteCalls {
     const here = routes.table.ofId(id).reduce((sum, one) => sum + engine.sizeOf(one.session), 0)
     if (!engine.hasRoomFor(locks - here))
       return `node ${self} has no capacity for ${locks} more locks`
-    Object.assign(open, { id, branchOf, outliveMs, isStandby: false })
+    Object.assign(open, { id, branchOf, isStandby: false })
     const route = routes.table.add({ session, id, branchOf, number, phase: 'attached' }, now)
     routes.limit.begin(route, now)
     this.#sessionManager.notify(session, {

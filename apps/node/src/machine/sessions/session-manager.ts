@@ -193,7 +193,7 @@ export class SessionManager {
         this.#context.reserve(session, call, now)
         break
       case 'save':
-        this.#save(session, call.call, now)
+        this.#answerSave(session, call.call, now)
         break
       case 'give-up':
         this.routeCalls.onGivenUp(session, call.locks)
@@ -226,25 +226,13 @@ export class SessionManager {
     return engine.completeNow(session, call, now)
   }
 
-  /**
-   * After a crash the next incarnation grants nothing for one node lease (`promiseMs`). Saving helps only if
-   * the session lease lasts twice that.
-   */
-  #save(session: SessionNumber, call: number, now: Instant): void {
-    const { self, routes, membership, save } = this.#context
-    const onEnd = (isSaved: boolean, at: Instant): void => {
-      const keptMs = isSaved ? this.lifetimes.grantLease(session, at) : 0
-      const isEnough = keptMs >= 2 * membership.timing.promiseMs
-      const refusal = refusalOf({ call }, `node ${self} cannot save this session now`)
-      this.notify(
-        session,
-        isEnough ? { kind: 'saved', call, keptMs: this.lifetimes.forClients(keptMs) } : refusal,
-        at,
-      )
-    }
-    const id = routes.table.get(session)?.id
-    if (id === undefined) onEnd(false, now)
-    else save(id, onEnd, now)
+  /** Tells a client of 0.5.0 whether its locks would survive a crash of this node. It changes nothing. */
+  #answerSave(session: SessionNumber, call: number, now: Instant): void {
+    const { routes, isSaved } = this.#context
+    const route = routes.table.get(session)
+    const lasts = route && (isSaved(route.id) || routes.registrations.of(route)?.isComplete)
+    const refusal = refusalOf({ call }, 'this session has no session timeout')
+    this.notify(session, lasts ? { kind: 'saved', call, keptMs: 0 } : refusal, now)
   }
 
   /** Queues the release of an ended session's locks behind its pending calls. */

@@ -24,8 +24,6 @@ export interface OpenSession {
   block: 'short' | 'logged' | undefined
   /** The side connection that has renewed its lease last. */
   side?: SessionNumber
-  /** The client's cap on its lease. 0: none. */
-  outliveMs: Millis
   /** Stable for the session's lifetime. Absent until the handshake. */
   id: string | undefined
   /** For a direct session (branch): the id of the client's primary session. Operators see only that id. */
@@ -86,7 +84,6 @@ export class Sessions {
       heardAt: now,
       pingedAt: now,
       block: undefined,
-      outliveMs: 0,
       id: undefined,
       branchOf: undefined,
       isStandby: false,

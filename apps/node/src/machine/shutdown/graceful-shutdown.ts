@@ -109,7 +109,7 @@ export class GracefulShutdown {
     if (!times.mayGo(times.isHandedOver && (this.#isQuiet || this.#hasOnlyExtensions(now)), now))
       return
     sessionManager.lifetimes.closeAll('node-stopped', now)
-    membership.handle({ kind: 'handed-over' }, now)
+    membership.handle({ kind: 'handed-over', noExtensions: routes.registry.isEmpty }, now)
   }
 
   /** True while another member takes sessions, and a session with locks or requests could go there. */

@@ -51,8 +51,7 @@ const MANY_LOCKS = 1_000
  * timing.
  */
 export function longestSessionLeaseMs({ timing, former }: Pick<View, 'timing' | 'former'>): Millis {
-  const formerMs = former === undefined ? 0 : former.promiseMs + (former.graceMs ?? 0)
-  return Math.max(timing.promiseMs + (timing.graceMs ?? 0), formerMs)
+  return Math.max(timing.promiseMs, former?.promiseMs ?? 0)
 }
 
 export class ShutdownDeadlines {

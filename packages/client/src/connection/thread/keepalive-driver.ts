@@ -15,8 +15,8 @@ import {
 import { timeOfDay } from '@holdfast/transport/timers'
 import { createGuardedClock } from '../../base/guarded-clock.ts'
 import { withClusterCheck } from '../cluster-id.ts'
-import { createPortOpener, type DialOptions, dialOnce, OUTLIVE_MS, withReports } from '../dial.ts'
-import { connectionOf, type DialNext, Driver, type DriverOptions } from '../driver.ts'
+import { createPortOpener, type DialOptions, dialOnce, withReports } from '../dial.ts'
+import { type DialNext, Driver, type DriverOptions, FIRST } from '../driver.ts'
 import { createOtherNodes, type OtherNodes } from '../node-discovery.ts'
 import { ThreadMemory } from './session-memory.ts'
 import {
@@ -76,7 +76,14 @@ export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
       {
         state: shifted(published.state, shiftMs),
         lostMs: jumpMs < JUMP_MS_MIN ? 0 : jumpMs,
-        ...{ secret, introduction, limits, first: connectionOf(port), routes: memory, pinnedUntil },
+        ...{
+          secret,
+          introduction,
+          limits,
+          first: { connection: FIRST },
+          routes: memory,
+          pinnedUntil,
+        },
         takeOver(ledger) {
           if (!memory.takeOver(version)) return false
           watched.catchUp()
@@ -172,7 +179,6 @@ function dialsOf({ address, clusterId, given, follows, dialing }: Nodes, node: s
 
 /** A second connection to the node of a route. Behind a load balancer, it dials until it has reached that node. */
 class SidePort implements SessionPort {
-  readonly outliveMs = OUTLIVE_MS
   readonly address: string
   readonly #dial: DialOwn
   readonly #node: string

@@ -37,7 +37,6 @@ export class Holder {
         outliveMs: 10_000,
         connectionMs: NO_CUTS_MS,
         keepsLocks: false,
-        backsUp: false,
         ...setup,
       },
       {

@@ -48,8 +48,8 @@ export function staged(options: SwarmOptions, nodes: readonly StagedNode[]): Swa
 }
 
 /**
- * `sessionLeaseMs` caps each lease grant to a session, so it grows, too. Each view that evicts a node
- * restarts the grace period.
+ * The cluster begins with a grace period, as one of 0.5.0 may, and converts it into a session timeout.
+ * `sessionLeaseMs` caps each lease grant to a session, so it grows, too.
  */
 export function withGrace(options: SwarmOptions, graceMs: Millis): SwarmOptions {
   const { timing, nodeLimits, boundMs } = options

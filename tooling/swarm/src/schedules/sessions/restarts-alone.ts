@@ -7,7 +7,7 @@ import { hasLocksBelow } from '../../client/behaviours/behaviour.ts'
 import { NO_CUTS_MS, type SwarmOptions } from '../../world/options.ts'
 import type { World } from '../../world/world.ts'
 import { withMovingClients } from '../failover/moves.ts'
-import { type Schedule, type StagedNode, staged, voters } from '../script/schedule.ts'
+import { type Schedule, type StagedNode, staged, voters, withTimeout } from '../script/schedule.ts'
 import { inRounds, type Stage } from '../script/stage.ts'
 
 /** How many lease durations the next incarnation waits for the saved sessions. */
@@ -115,13 +115,14 @@ function savedIn(record: unknown): readonly string[] {
 }
 
 /**
- * The node crashes, and is back at once. Programs must keep each lock for which `backUp` has returned true.
+ * The node crashes, and is back at once. Programs must keep their locks.
  */
 export const killedAlone: Schedule = inRounds({
   name: 'killed-alone',
   prepare: (options) => ({
-    ...singleNode(options, [], LONG_MS),
-    mayLose: 'unsaved locks',
+    ...withSavedSessions(singleNode(options, [], LONG_MS)),
+    needsFullTimeout: true,
+    mayLose: 'no lock',
     crashesAlone: whereClientsRun(options),
     connectionMs: NO_CUTS_MS,
   }),
@@ -137,7 +138,7 @@ export const killedAlone: Schedule = inRounds({
 export const crashesAlone: Schedule = inRounds({
   name: 'crashes-alone',
   prepare(options) {
-    const world = singleNode(options)
+    const world = withSavedSessions(singleNode(options))
     const workload = hasWriters(options) ? writerWorkload(world) : world.workload
     return {
       ...world,
@@ -179,7 +180,7 @@ export const crashesAlone: Schedule = inRounds({
 /** One client hangs with a long lease. Meanwhile the node crashes twice. */
 export const crashesTwiceAlone: Schedule = inRounds({
   name: 'crashes-twice-alone',
-  prepare: (options) => withLongLeases(options),
+  prepare: (options) => withSavedSessions(withLongLeases(options)),
   lengthInLeases: 20,
   round(stage, node) {
     const { promiseMs, random, world } = stage
@@ -291,6 +292,11 @@ function startAgain(stage: Stage, node: WorldNode): void {
 
 function hasSaved({ disk }: WorldNode): boolean {
   return typeof disk.record === 'object' && disk.record !== null && 'saved' in disk.record
+}
+
+/** Only a session with an extension is on the disk when the node crashes. */
+function withSavedSessions(world: SwarmOptions): SwarmOptions {
+  return withTimeout(world, world.nodeLimits.restartMs / world.timing.promiseMs)
 }
 
 function singleNode(

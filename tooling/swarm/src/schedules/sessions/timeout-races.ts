@@ -228,6 +228,39 @@ export const timeoutRaces: readonly Schedule[] = [
     },
     (options) => staged({ ...options, clients: [] }, voters(3)),
   ),
+  // All nodes crash, twice. Only the second time does a holder rely on `a`, whose note may be slow to go.
+  race(
+    'crash-with-a-note',
+    (stage) => {
+      const { a, b, c, at, restart, silence } = stage
+      for (const node of [a, b, c]) restart(node)
+      at(5, () => {
+        const holder = new Holder(stage, a, 'x')
+        at(1, () => holder.assertHolds('soon after a restart without clients', 'slow-recovery'))
+        at(1.2, () => silence(holder, a, b, c))
+      })
+    },
+    // On a store, only the files of their host tell the nodes that the record is no backup.
+    (options) =>
+      options.seed % 2 === 0
+        ? stagedOnStore({ ...options, clients: [] }, 3, 0, { sharesMachine: true, tmp: 'kept' })
+        : staged({ ...options, clients: [] }, voters(3)),
+  ),
+  // The note of `a` cannot go, so its holder must get no extension.
+  race(
+    'note-outlasts-the-offer',
+    (stage) => {
+      const { a, b, c, at, world, silence } = stage
+      for (const { disk } of [a, b, c])
+        disk.setBehaviour({ ...world.options.disk, failurePerMille: 1_000 })
+      const holder = new Holder(stage, a, 'x')
+      at(0.8, () => {
+        silence(holder, a, b, c)
+        for (const { disk } of [a, b, c]) disk.setBehaviour(world.options.disk)
+      })
+    },
+    (options) => staged({ ...options, clients: [] }, voters(3)),
+  ),
   // The only voter crashes before or after its disk has the session.
   race(
     'registered-on-a-slow-disk',

@@ -56,7 +56,6 @@ export interface LockRequest {
 export interface LockOfRun {
   readonly cluster: Cluster
   readonly lock: Lock
-  readonly hasBackup: boolean
   /** For a job. Unless its command has begun, the disposal leaves the run to others. */
   readonly claim?: RunClaim
 }
@@ -73,10 +72,8 @@ export async function waitForLock(request: LockRequest): Promise<LockOfRun> {
     const cluster = await connectToLock(request, patienceMs)
     try {
       const lock = await acquire(cluster, request, endsAt)
-      // A single-node cluster must persist the session, or a crash of the node would terminate the command.
-      const hasBackup = await lock.backUp()
       request.signal.throwIfAborted()
-      return { cluster, lock, hasBackup }
+      return { cluster, lock }
     } catch (error) {
       await cluster.close({ drainMs: 0 })
       if (!isOutage(error) || performance.now() >= endsAt) throw error
@@ -98,9 +95,8 @@ async function claimJob(request: LockRequest, job: RunName): Promise<LockOfRun> 
   try {
     const lock = await claim.take()
     if (lock === undefined) throw await whyNotHere(cluster, request, claim)
-    const hasBackup = await lock.backUp()
     signal.throwIfAborted()
-    return { cluster, lock, hasBackup, claim }
+    return { cluster, lock, claim }
   } catch (error) {
     await claim[Symbol.asyncDispose]()
     const failure = await whyNoJob(cluster, error)

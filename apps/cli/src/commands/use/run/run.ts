@@ -58,9 +58,9 @@ export async function run(request: RunRequest): Promise<number> {
   let deaf: NodeJS.Timeout | undefined
   try {
     const wanted = { name, holder, options, access, terminal, signal }
-    const { cluster, lock, hasBackup, claim } = await waitForLock(wanted)
+    const { cluster, lock, claim } = await waitForLock(wanted)
     isGranted = true
-    if (isVerbose) reportGranted(terminal, lock, hasBackup)
+    if (isVerbose) reportGranted(terminal, lock)
     // The command ends before its lease, so `lock.signal` may never abort.
     let loss: LockLostError | undefined
     const onLost = (error: LockLostError): void => {
@@ -133,10 +133,9 @@ async function runUnder(lock: Lock, job: Job): Promise<number> {
   return code
 }
 
-function reportGranted(terminal: Terminal, { token, name }: Lock, hasBackup: boolean): void {
+function reportGranted(terminal: Terminal, { token, name }: Lock): void {
   const shown = token === undefined ? '' : ` with token ${token}`
-  const backup = hasBackup ? '; it survives a crash of its node' : ''
-  terminal.tell(`lock ${name} granted${shown}${backup}`, { event: 'granted', token, hasBackup })
+  terminal.tell(`lock ${name} granted${shown}`, { event: 'granted', token })
 }
 
 function reportLost(terminal: Terminal, name: string, { message, reason }: LockLostError): void {

@@ -75,6 +75,44 @@ describe('session machine', () => {
     expect(session.trusts(60_000)).toBe(false)
   })
 
+  describe('an unlock whose answer lies unread while the program stalls', () => {
+    function holding() {
+      const session = readyBench()
+      const held = session.request(1)
+      session.grant(held, 2)
+      const unlock = {
+        kind: 'unlock',
+        call: session.machine.nextNumber(),
+        lock: held.lock,
+      } as const
+      return { session, unlock }
+    }
+    const outcomeIn = (outputs) => outputs.find((one) => one.completion)?.completion.outcome
+
+    test('succeeds, after the other locks have been reported as lost', () => {
+      const { session, unlock } = holding()
+      session.grant(session.request(2), 2)
+      session.put(unlock)
+      const outputs = session.tick(60_000)
+      expect(kinds(outputs)).toEqual(['send close', 'lost', 'unlocked', 'completed', 'ended'])
+      expect(outcomeIn(outputs)).toBe('unlocked')
+    })
+
+    test('fails if it had a value to write', () => {
+      const { session, unlock } = holding()
+      session.put({ ...unlock, value: Uint8Array.of(1) })
+      expect(outcomeIn(session.tick(60_000))).toBe('lost')
+    })
+
+    test('fails if a long loop of calls made it after the lease had expired', () => {
+      const { session, unlock } = holding()
+      session.machine.onBlocked()
+      session.machine.handle({ kind: 'call', call: unlock }, 2_000)
+      session.machine.onUnblocked()
+      expect(outcomeIn(session.tick(60_000))).toBe('lost')
+    })
+  })
+
   test('keeps its locks as long as the node answers', () => {
     const session = readyBench()
     session.grant(session.request(1), 2)

@@ -21,6 +21,7 @@ import {
   isFirstCall,
   isGranted,
   isOfParty,
+  isPlainUnlock,
   linksOf,
   type MirroredLock,
   noteConverted,
@@ -352,10 +353,24 @@ export class Ledger {
     for (const number of numbers) if (this.locks.get(number)?.state === 'asked') this.letGo(number)
   }
 
-  /** The session has ended. Every lost lock is reported before anything else. */
-  endAll(end: SessionEnd): void {
-    for (const number of this.locks.keys()) this.#drop(number, end)
+  /**
+   * The session has ended. Every lost lock is reported before anything else. With `completesUnlocks`, a lock whose
+   * plain unlock has been sent counts as unlocked.
+   */
+  endAll(end: SessionEnd, completesUnlocks = false): void {
+    const unlocks = new Map(completesUnlocks ? this.#sentPlainUnlocks() : [])
+    for (const number of this.locks.keys()) if (!unlocks.has(number)) this.#drop(number, end)
+    for (const [lock, call] of unlocks)
+      this.#onCompletion({ kind: 'completion', call, lock, outcome: 'unlocked' }, 0)
     for (const open of this.calls.values()) this.#abandon(open, endedWithSession(open.asked))
     this.locks.clear()
+  }
+
+  *#sentPlainUnlocks(): Generator<[lock: number, call: number], void> {
+    for (const { asked, lock } of this.sentAfter(0)) {
+      const { call } = asked
+      if (call.kind === 'unlock' && lock?.state === 'held' && isPlainUnlock(call, lock))
+        yield [call.lock, call.call]
+    }
   }
 }

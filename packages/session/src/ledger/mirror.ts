@@ -12,6 +12,7 @@ import type { Ledger, LedgerObserver, OpenCall } from './ledger.ts'
 import {
   isFirstCall,
   isGranted,
+  isPlainUnlock,
   MIRRORED,
   type MirroredLock,
   type SessionLock,
@@ -108,15 +109,6 @@ export class LedgerMirror implements LedgerObserver {
     }
     for (const open of [...this.#calls]) this.#addCall(open)
   }
-}
-
-function isPlainUnlock(
-  { value, invalidate, orphan, subtree }: Extract<SessionCall, { readonly kind: 'unlock' }>,
-  { links, rare }: SessionLock,
-): boolean {
-  const isInTree = links !== undefined && (links.parent !== undefined || links.grantedChildren > 0)
-  const term = value ?? invalidate ?? orphan ?? subtree ?? rare?.persistent ?? links?.queued
-  return term === undefined && !isInTree
 }
 
 function mayChangeLocks({ asked: { call }, lock }: OpenCall): boolean {

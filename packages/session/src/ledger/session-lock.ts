@@ -185,3 +185,13 @@ export function entryOf(number: number, lock: SessionLock, now: Instant): Ledger
   if (token !== undefined) entry.token = token
   return rare === undefined ? entry : defined<LedgerEntry>({ ...rare, ...entry })
 }
+
+/** True for an unlock whose whole effect the end of its session has, too. */
+export function isPlainUnlock(
+  { value, invalidate, orphan, subtree }: Extract<LockCall, { readonly kind: 'unlock' }>,
+  { links, rare }: SessionLock,
+): boolean {
+  const isInTree = links !== undefined && (links.parent !== undefined || links.grantedChildren > 0)
+  const term = value ?? invalidate ?? orphan ?? subtree ?? rare?.persistent ?? links?.queued
+  return term === undefined && !isInTree
+}

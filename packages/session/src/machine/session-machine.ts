@@ -97,6 +97,7 @@ export class RoutedSession {
   isJoint = false
   #pingAt: Instant = 0
   #openedAt: Instant | undefined
+  #lastUnlockAt: Instant = Number.NEGATIVE_INFINITY
 
   constructor(options: RoutedOptions) {
     const putPlain = (output: ConnectionOutput): void => {
@@ -270,6 +271,7 @@ export class RoutedSession {
         (call.force === 'discard' || this.failover.scheduler.isPaused(call.space))
       )
         this.discards.add(call)
+      if (call.kind === 'unlock') this.#lastUnlockAt = now
       this.failover.call(asked, now)
     }
   }
@@ -422,7 +424,10 @@ export class RoutedSession {
     this.#parked = []
     this.failover.halt()
     this.ledger.mirror = undefined
-    this.ledger.endAll(end)
+    // The keepalive thread renews nothing for a plain unlock, so a stall after one costs the lease. Invariant: such an
+    // unlock succeeds only if it was called under the lease, so that all work under its lock was protected.
+    const wereUnlocksInTime = this.#lastUnlockAt < this.failover.conn.lease.until
+    this.ledger.endAll(end, end.reason === 'stalled' && wereUnlocksInTime)
     // The nodes free the locks on `close`, so it must follow the reports of their loss.
     const send = (): void => this.failover.end({ close: this.options.first !== ONLY, isLoss })
     this.#releases.clear()

@@ -9,6 +9,15 @@ const callsOverlap = {
 
 const bugs: readonly Bug[] = [
   {
+    name: 'stall-fails-unlock',
+    seed: 920000158,
+    file: 'packages/session/src/machine/session-machine.ts',
+    find: "end.reason === 'stalled' && wereUnlocksInTime",
+    replace: 'false',
+    note: 'an unlock rejects, although it has worked, if the program blocks for longer than a lease after it',
+    schedule: 'blocks-in-restarts',
+  },
+  {
     name: 'calls-overlap',
     seed: 23,
     ...callsOverlap,

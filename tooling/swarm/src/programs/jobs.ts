@@ -108,16 +108,13 @@ export async function holding(
   entry: Entry<Lock>,
   work: () => Promise<unknown>,
 ): Promise<void> {
-  const { checker, process } = context
+  const { checker } = context
   try {
     await work()
   } finally {
     checker.leave(entry)
-    const [{ totalStalledMs }, { signal }] = [process, entry.lock]
-    await unlock(context, entry).catch((error: unknown) => {
-      checker.noteFailedUnlock(process, error, process.totalStalledMs - totalStalledMs)
-      throw error
-    })
+    const { signal } = entry.lock
+    await unlock(context, entry)
     assertAborted(signal, entry)
   }
 }

@@ -93,7 +93,6 @@ export class ProgramChecker {
   /** Maps each request that was overtaken in a queue to the one that overtook it. */
   readonly #passed = new Map<string, string>()
   readonly #judged = new WeakSet<object>()
-  readonly #unreadUnlocks = new WeakSet<object>()
   #written = 0
   #requests = 0
 
@@ -208,12 +207,11 @@ export class ProgramChecker {
       kind: isLoss ? 'lost-lock' : 'failed-call',
       checker: 'programs',
       sentence,
-      known: isLoss ? this.#knownCause(program, error, since) : this.#knownCauseOfCall(error),
+      known: isLoss ? this.#knownCause(program, since) : this.#knownCauseOfCall(error),
     })
   }
 
-  #knownCause(program: string, loss: LockLostError, since: number): KnownFailure | undefined {
-    if (this.#unreadUnlocks.has(loss)) return 'unlock-unread'
+  #knownCause(program: string, since: number): KnownFailure | undefined {
     if (this.faults.hadSteps(program, since)) return 'lock-lost-in-steps'
     return this.faults.hadCutInBlock(program, since) ? 'lock-lost-in-block' : undefined
   }
@@ -223,12 +221,6 @@ export class ProgramChecker {
     const [node, other] = this.#world.nodes
     const isLeaving = node?.machine?.status(node.localNow()).state === 'leaving'
     return isLeaving && other === undefined ? 'call-fails-in-lone-stop' : undefined
-  }
-
-  /** Call this when an unlock has failed, with the time for which its program has stood still during that call. */
-  noteFailedUnlock({ wasPaused }: Process, error: unknown, stalledMs: number): void {
-    if (LockLostError.is(error) && !wasPaused && stalledMs > this.promiseMs)
-      this.#unreadUnlocks.add(error)
   }
 
   #exceeds({ program, host }: Process, timeoutMs: number, since = this.now): boolean {

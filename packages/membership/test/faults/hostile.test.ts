@@ -30,6 +30,8 @@ const OPTIONAL = [
   'clusterId',
   'storageId',
   'leading',
+  'poll',
+  'polled',
   'founding',
   'accepted',
   'formerEra',

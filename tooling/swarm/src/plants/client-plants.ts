@@ -83,12 +83,9 @@ export const clientPlants: readonly Bug[] = [
   {
     name: 'loss-told-last',
     file: ledger,
-    find: `    for (const number of this.locks.keys()) this.#drop(number, end)
-    for (const open of this.calls.values()) this.#abandon(open, endedWithSession(open.asked))
-`,
+    find: '    const unlocks = new Map(',
     replace: `    for (const open of this.calls.values()) this.#abandon(open, endedWithSession(open.asked))
-    for (const number of this.locks.keys()) this.#drop(number, end)
-`,
+    const unlocks = new Map(`,
     note: 'a program hears how its calls end before it hears that its locks are lost',
   },
   {

@@ -29,6 +29,6 @@ export {
   readTextFile,
   readTextStream,
   readTokenFile,
-  readWholePemFileSync,
+  readWholePemFile,
   type TextFileOptions,
 } from './text-file.ts'

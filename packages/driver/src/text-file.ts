@@ -1,5 +1,6 @@
 /** Reads hand-written text files in UTF-8. Each error message states its cause. */
-import { createReadStream, existsSync, readFileSync, statSync } from 'node:fs'
+import { createReadStream, existsSync } from 'node:fs'
+import { readFile, stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { readPlain } from '@holdfast/primitives/internal'
 
@@ -72,11 +73,11 @@ export async function readPemFile(path: string): Promise<string> {
 }
 
 /** Like `readPemFile`, for a file that may be rewritten just now. Refuses a pipe, which would block. */
-export function readWholePemFileSync(path: string): string {
-  const stats = statSync(path)
+export async function readWholePemFile(path: string): Promise<string> {
+  const stats = await stat(path)
   if (!stats.isFile() || stats.size > BYTES_MAX.pem)
     throw new Error(`${path} is no plain file of at most ${sizeOf(BYTES_MAX.pem)}`)
-  const pem = pemIn(decode(readFileSync(path), path), path)
+  const pem = pemIn(decode(await readFile(path), path), path)
   if (/^-----END .*-----$/.test(pem.match(/^-.*/gm)?.at(-1) ?? '')) return pem
   throw new Error(`${path} ends in the middle of a certificate`)
 }

@@ -25,8 +25,8 @@ test('the client names its version once, in its first ping', () => {
   const [client, node] = [new wire.PeerVersion(), new wire.PeerVersion()]
   const { send, tell } = connection({ client, node })
   send(ticket)
-  expect(tell(opened)).toMatchObject([{ kind: 'pong', authorityMs: 0, version: 8 }, opened])
-  expect([send(ping, ping), tell(pong)]).toEqual([[{ ...ping, version: 8 }, ping], [pong]])
+  expect(tell(opened)).toMatchObject([{ kind: 'pong', authorityMs: 0, version: 9 }, opened])
+  expect([send(ping, ping), tell(pong)]).toEqual([[{ ...ping, version: 9 }, ping], [pong]])
   expect([client.refusal, node.refusal]).toEqual([undefined, undefined])
 })
 
@@ -58,6 +58,21 @@ test.each(VERSIONS)('a node of version %s is refused: %s', (version, isRefused) 
   tell(opened, { ...pong, ...(version && { version }) }, pong)
   expect(client.refusal).toBe(isRefused ? tooOld('node') : undefined)
 })
+
+test.each([{}, { extendedMs: 5 }, { threat: 'none' }])(
+  'only a client of version 9 gets the epoch in a pong with %o',
+  (more) => {
+    const heard = [8, 9].flatMap((version) => {
+      const { send, tell } = connection({ node: new wire.PeerVersion() })
+      send(ticket, { ...ping, version })
+      return tell({ ...pong, ...more, epoch: 7 })
+    })
+    expect(heard).toEqual([
+      { ...pong, ...more },
+      { ...pong, ...more, epoch: 7 },
+    ])
+  },
+)
 
 test('a handshake without an offer is refused', () => {
   const node = new wire.PeerVersion()

@@ -10,6 +10,7 @@ export type {
   TlsSettings,
   Tokens,
 } from '@holdfast/transport/internal'
+export { resolveAhead } from '@holdfast/transport/internal'
 export { isLoopback } from '@holdfast/transport/socket-options'
 export {
   loopbackMarkAgeMs,

@@ -8,19 +8,8 @@
  * so the node refreshes its files, and promptly recreates a missing one.
  */
 import { createHash } from 'node:crypto'
-import {
-  access,
-  chmod,
-  constants,
-  lstat,
-  mkdir,
-  open,
-  readdir,
-  readFile,
-  rename,
-  rm,
-  stat,
-} from 'node:fs/promises'
+import { chmodSync, lstatSync, readFileSync } from 'node:fs'
+import { access, constants, lstat, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { tmpdir, uptime } from 'node:os'
 import { dirname, join } from 'node:path'
 import { socketPathOf } from '@holdfast/transport/internal/sockets'
@@ -53,7 +42,7 @@ export async function readNodeFiles(): Promise<readonly string[]> {
   const listed = await Promise.all(tokenFolders().map((folder) => readdir(folder).catch(() => [])))
   const texts: string[] = []
   for (const name of new Set(listed.flat())) {
-    const found = name.endsWith('.node') ? await readNewest(name) : undefined
+    const found = name.endsWith('.node') ? readNewest(name) : undefined
     if (found !== undefined) texts.push(found.text)
   }
   return texts
@@ -81,7 +70,7 @@ export async function readLoopbackToken(
   isOfCustomTransport = false,
 ): Promise<string | undefined> {
   const port = isOfCustomTransport ? address : (socketPathOf(address) ?? loopbackPort(address))
-  return port === undefined ? undefined : (await readNewest(tokenFile(port)))?.text
+  return port === undefined ? undefined : readNewest(tokenFile(port))?.text
 }
 
 /** `mark`: the listener has saved sessions. `alive`: it runs, and may have others. */
@@ -109,7 +98,7 @@ export async function loopbackMarkAgeMs(
   port: number,
   kind: MarkKind = 'mark',
 ): Promise<number | undefined> {
-  const ageMs = 1_000 * (uptime() - Number((await readNewest(restartFile(port, kind)))?.text))
+  const ageMs = 1_000 * (uptime() - Number(readNewest(restartFile(port, kind))?.text))
   return ageMs >= 0 ? ageMs : undefined
 }
 
@@ -133,8 +122,9 @@ async function ageOfParent(folder: string): Promise<number> {
   return timeOfDay() - (await stat(dirname(folder))).birthtimeMs
 }
 
-async function readNewest(name: string): Promise<Found | undefined> {
-  const found = await Promise.all(tokenFolders().map((folder) => read(folder, name)))
+/** Synchronous, because a failover may need the token of a new node while the program has filled libuv's pool. */
+function readNewest(name: string): Found | undefined {
+  const found = tokenFolders().map((folder) => read(folder, name))
   // A killed node may have left an older token in a directory that the current node does not use.
   const [newest] = found
     .filter((one) => one !== undefined)
@@ -189,7 +179,7 @@ async function makePrivate(folder: string): Promise<void> {
   await mkdir(folder, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EEXIST') throw error
   })
-  await assertPrivate(folder)
+  assertPrivate(folder)
 }
 
 async function write(folder: string, name: string, text: string): Promise<void> {
@@ -205,7 +195,7 @@ async function write(folder: string, name: string, text: string): Promise<void> 
 
 async function withdraw(path: string, token: string): Promise<void> {
   // Another node may have taken over the port since then, and its token must stay.
-  const left = await readSmall(path).catch(() => undefined)
+  const left = await Promise.try(readSmall, path).catch(() => undefined)
   if (left?.text === token) await rm(path, { force: true })
 }
 
@@ -214,12 +204,12 @@ interface Found {
   readonly writtenAt: number
 }
 
-async function read(folder: string, name: string): Promise<Found | undefined> {
+function read(folder: string, name: string): Found | undefined {
   const path = join(folder, name)
   try {
-    await assertPrivate(folder)
-    await assertPrivate(path)
-    return await readSmall(path)
+    assertPrivate(folder)
+    assertPrivate(path)
+    return readSmall(path)
   } catch (error) {
     // Deno names the permission that the program lacks.
     if ((error as Error).name === 'NotCapable') throw error
@@ -231,21 +221,21 @@ async function read(folder: string, name: string): Promise<Found | undefined> {
 const FILE_BYTES_MAX = 64 * 1_024
 
 /** Ignores large files and pipes, which no node writes. */
-async function readSmall(path: string): Promise<Found | undefined> {
-  const found = await lstat(path)
+function readSmall(path: string): Found | undefined {
+  const found = lstatSync(path)
   if (!found.isFile() || found.size > FILE_BYTES_MAX) return undefined
-  return { text: (await readFile(path, 'utf8')).trim(), writtenAt: found.mtimeMs }
+  return { text: readFileSync(path, 'utf8').trim(), writtenAt: found.mtimeMs }
 }
 
 /** The temporary directory is world-writable, so another user may have created this path first. */
-async function assertPrivate(path: string): Promise<void> {
+function assertPrivate(path: string): void {
   const uid = userId()
-  const found = await lstat(path)
+  const found = lstatSync(path)
   if (found.isSymbolicLink() || (uid >= 0 && found.uid !== uid)) {
     throw new Error(`${path} belongs to another user; remove it`)
   }
   if (uid >= 0 && (found.mode & GROUP_AND_OTHERS) !== 0) {
-    if (found.isDirectory()) await chmod(path, 0o700)
+    if (found.isDirectory()) chmodSync(path, 0o700)
     else throw new Error(`${path} can be read by others; remove it`)
   }
 }

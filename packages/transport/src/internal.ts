@@ -4,6 +4,7 @@
  */
 
 export type { AnswerRead, HelloAnswer } from './adapter/handshake.ts'
+export { LastKnown } from './adapter/last-known.ts'
 export type { OpeningOptions } from './adapter/opening.ts'
 export { waitByTimer } from './adapter/wait.ts'
 export { ByteReader } from './codec/byte-reader.ts'
@@ -30,5 +31,12 @@ export type { TransportErrorCode } from './errors.ts'
 export type { MemoryNetwork, MemoryNetworkOptions } from './memory/memory-network.ts'
 export type { MemoryFaults, MemoryFrame, MemoryRule } from './memory/memory-wires.ts'
 export type { AdmissionLimits } from './sockets/admission.ts'
+export {
+  adoptHosts,
+  type HostRecords,
+  knownHosts,
+  lookupOf,
+  resolveAhead,
+} from './sockets/known-hosts.ts'
 export type { Refusal, RenewableTransport, TlsSettings, Tokens } from './sockets/options.ts'
 export type { PeerRole } from './transport.ts'

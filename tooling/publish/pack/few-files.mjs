@@ -36,14 +36,12 @@ async function writeThreads(content) {
     const file = join(content, 'node_modules', name, dirname(entry), 'thread-code.js')
     const { threadCode } = await import(pathToFileURL(file).href)
     const json = JSON.stringify({ code: threadCode() })
-    await writeFile(join(content, `${basename(name)}-thread.json`), json)
+    const stem = `${basename(name)}-thread`
+    await writeFile(join(content, `${stem}.json`), json)
+    // It is read at once, because a thread may first start when a deploy has removed the files.
+    const reader = `const { code } = require('./${stem}.json')\nexports.threadCode = () => code\n`
+    await writeFile(join(content, `${stem}.cjs`), reader)
   }
-  // Few programs start the client's thread.
-  const ofClient = "exports.threadCode = () => require('./client-thread.json').code\n"
-  await writeFile(join(content, 'client-thread.cjs'), ofClient)
-  // The node's thread may first start at the exit, when a deploy has replaced the files.
-  const ofNode = "const { code } = require('./node-thread.json')\nexports.threadCode = () => code\n"
-  await writeFile(join(content, 'node-thread.cjs'), ofNode)
 }
 
 /** @type {import('esbuild').Plugin} */

@@ -1,14 +1,16 @@
 import { type ClientLimits, clientLimits, type SessionPort } from '@holdfast/session/internal'
+import type { TransportModule, TransportOption } from '@holdfast/transport'
 import { resolveTransport } from '@holdfast/transport/internal/sockets'
 import { withCallerStack } from '../base/caller-stack.ts'
 import { checkedOptions } from '../base/check-options.ts'
 import { warnOfFallback } from '../base/fallback-warning.ts'
+import { abortable } from '../base/waiting.ts'
 import { isAddress, readAddresses } from '../connection/addresses.ts'
 import { createPortOpener, type Dial, withClusterWatch, withReports } from '../connection/dial.ts'
 import { createBranchDial, type DialBranch } from '../connection/direct.ts'
 import { memberSourceOf } from '../connection/listed-members.ts'
 import { createOtherNodes } from '../connection/node-discovery.ts'
-import { dialForThread, ThreadKeepalive } from '../connection/thread/keepalive.ts'
+import { dialForThread, loadInThread, ThreadKeepalive } from '../connection/thread/keepalive.ts'
 import { SessionManager } from '../manager/session-manager.ts'
 import type { ClusterOptions } from '../session/cluster-options.ts'
 import type { Session } from '../session/session.ts'
@@ -265,14 +267,24 @@ function clusterOptionsOf(
   const follows = follow && list.length === 1 && !memberSourceOf(options)
   const discovery = follows && createOtherNodes(list[0] ?? '', options)
   const reporting = discovery ? withReports(dial, discovery.onReport) : dial
-  const openPort = withNoNodeWarning(createPortOpener(list, options, reporting))
   const following = discovery && { others: discovery }
-  const tokens = discovery ? discovery.tokens : undefined
   const hasThread = typeof transport !== 'function'
   if (mayBlockMs > 0 && !hasThread) warnOfFallback('thread', NEEDS_MODULE)
   const blocking = mayBlockMs > 0 &&
     hasThread && {
-      keepalive: new ThreadKeepalive({ mayBlockMs, given: list, tokens }),
+      keepalive: new ThreadKeepalive({ mayBlockMs, given: list, others: discovery || undefined }),
     }
+  const ready = blocking && transport ? withModuleInThread(reporting, transport) : reporting
+  const openPort = withNoNodeWarning(createPortOpener(list, options, ready))
   return { portsMax: list.length, ...following, ...blocking, ...clusterOptions, limits, openPort }
+}
+
+/** The program gets its first connection only when the keepalive thread could dial, too. */
+function withModuleInThread(dial: Dial, transport: TransportOption): Dial {
+  let loading: Promise<void> | undefined
+  return async (addresses, dialing, signal) => {
+    loading ??= loadInThread(resolveTransport(transport) as TransportModule)
+    await abortable(loading, signal)
+    return await dial(addresses, dialing, signal)
+  }
 }

@@ -5,7 +5,7 @@ import type { Millis } from '@holdfast/primitives'
 import { isNodeName, messageOf, optionNames, plainOptions } from '@holdfast/primitives/internal'
 import { MEMBER_PROGRAM, type SessionPort } from '@holdfast/session/internal'
 import { type Transport, TransportError, type TransportOption } from '@holdfast/transport'
-import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
+import { LastKnown, SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import {
   customTransport,
   loadTransport,
@@ -15,7 +15,7 @@ import type { SocketTransportOptions } from '@holdfast/transport/socket-options'
 import { delay, performance } from '@holdfast/transport/timers'
 import { tcpTransport } from '@holdfast/transport-tcp'
 import { webSocketTransport } from '@holdfast/transport-ws'
-import { readLoopbackToken, type TlsSettings } from '@holdfast/transport-ws/internal'
+import { readLoopbackToken, resolveAhead, type TlsSettings } from '@holdfast/transport-ws/internal'
 import { type ConnectAttempt, ConnectError } from '../base/errors.ts'
 import { JobQueue } from '../base/job-queue.ts'
 import { backoffMs } from '../base/retry.ts'
@@ -35,7 +35,7 @@ export interface DialOptions {
   /**
    * The access token that the nodes expect from clients. Default, on loopback only: the token published by a
    * node of the same OS user. A function is called before each connection attempt, so the token can be
-   * rotated.
+   * rotated. If it fails or is slow, a failover uses its last result.
    */
   readonly token?: TokenSource
   /**
@@ -47,7 +47,7 @@ export interface DialOptions {
   readonly order?: 'given' | 'random'
   /**
    * The nodes' certificate authority, if it is a private one, and this program's client certificate. `caFile`
-   * is read before each connection attempt, so the CA can be rotated. While that file is missing or half
+   * is read before each connection attempt, so the CA can be rotated. While that file is missing, slow or half
    * written, its last good text counts, or else `ca`.
    *
    * With `hidesToken`, a `wss://` address gets only a proof of the access token. That is always so for a token from the
@@ -100,12 +100,18 @@ export function createPortOpener(
   const { patienceMs = RETRY_BUDGET_MS } = plain
   const listMembers = memberSourceOf(options)
   const given = listMembers ? [] : addresses
+  if (plain.transport === undefined && given.length > 1) void resolveAhead(given)
   const order = new DialOrder(plain.order === 'random' ? shuffled(given) : given)
+  const lastToken = new LastKnown<string>()
   let hasConnected = false
   return async (signal, tokens = new Map(), ...[onFailed, isMoving = false, seeker]) => {
     const retryOptions = { patienceMs, isUrgent: hasConnected || isMoving, signal, onFailed }
     const { port, at, tried } = await dialWithRetries(async () => {
-      const token = typeof source === 'function' ? await freshToken(source, signal) : source
+      // A failover cannot wait for a function that reads a file or asks a server.
+      const token =
+        typeof source === 'function'
+          ? await lastToken[isMoving ? 'get' : 'renew'](() => freshToken(source, signal))
+          : source
       const mayChange = typeof source === 'function' && (hasConnected || isMoving)
       // More nodes may be discovered between retries.
       const members = await Promise.resolve(listMembers?.())
@@ -118,7 +124,7 @@ export function createPortOpener(
     }, retryOptions)
     hasConnected = true
     order.onAnswer(tried, at)
-    return withTokenReporting(port, source)
+    return withTokenReporting(port, source, lastToken)
   }
 }
 
@@ -242,7 +248,7 @@ const HEAD_START_MS = { usual: 1_000, urgent: 250 }
 
 export const dialOnce: Dial = async (addresses, dialing, signal) => {
   if (addresses.length === 0) throw new ConnectError([finalFailure('', 'no address was given')])
-  const fresh = { ...dialing, ...(dialing.tls && { tls: withFreshCa(dialing.tls) }) }
+  const fresh = { ...dialing, ...(dialing.tls && { tls: await withFreshCa(dialing.tls) }) }
   const outcome = await firstToAnswer(
     addresses.map((address) => ({
       dial: (over) => dialOne(address, fresh, over),
@@ -272,7 +278,12 @@ export function withClusterWatch(dial: Dial, given: readonly string[], options: 
   // A store lists the members of one cluster, and their addresses do not last.
   const watch = new ClusterWatch(memberSourceOf(options) ? [] : given, async (address, signal) => {
     const token = typeof source === 'function' ? await freshToken(source, signal) : source
-    const dialing = { cluster, token, tokens: new Map(), ...(tls && { tls: withFreshCa(tls) }) }
+    const dialing = {
+      cluster,
+      token,
+      tokens: new Map(),
+      ...(tls && { tls: await withFreshCa(tls) }),
+    }
     return await dialOne(address, { ...dialing, ...(transport && { transport }) }, signal)
   })
   return async (addresses, dialing, signal) => {

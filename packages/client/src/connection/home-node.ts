@@ -42,7 +42,7 @@ export async function dialMember(
 export function pinAt(home: HomeNode, host: string): Keepalive {
   return {
     onTurn: () => undefined,
-    watch({ offer, introduction, limits }, route) {
+    watch({ offer, introduction, limits }, route, _, now) {
       const { port1, port2 } = new MessageChannel()
       const shared = {
         ofSession: new Int32Array(new SharedArrayBuffer(12)),
@@ -52,7 +52,7 @@ export function pinAt(home: HomeNode, host: string): Keepalive {
         limits,
       }
       home.pin({ ...shared, host }, port2)
-      return new SessionLink({ ...shared, port: port1 }, route, () => undefined)
+      return new SessionLink({ ...shared, port: port1 }, route, now)
     },
   }
 }

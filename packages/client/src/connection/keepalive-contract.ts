@@ -1,15 +1,17 @@
 /** The keepalive thread, as a session sees it. */
+import type { Instant } from '@holdfast/primitives'
 import type { RoutedOptions, SessionPort, SharedMemory } from '@holdfast/session/internal'
 
 /** What the sessions of one program share. */
 export interface Keepalive {
   /** Call this when the event loop has called the client. */
   onTurn(): void
-  /** `undefined` where no thread can start. */
+  /** `now` reads the session's clock. */
   watch(
     options: RoutedOptions,
     route: number,
     portOf: (connection: number) => SessionPort | undefined,
+    now: () => Instant,
   ): KeepaliveLink | undefined
 }
 

@@ -3,7 +3,7 @@
  * fails or leaves.
  */
 import type { NodeStatus } from '@holdfast/session/internal'
-import { readLoopbackToken } from '@holdfast/transport-ws/internal'
+import { readLoopbackToken, resolveAhead } from '@holdfast/transport-ws/internal'
 import { isLocalAddress } from './addresses.ts'
 import { type DialOptions, type DialReport, shuffled } from './dial.ts'
 import { addressFor, isSameEndpoint, loopbackOfSocket, textOfAddress } from './member-addresses.ts'
@@ -28,7 +28,7 @@ export interface OtherNodes {
   learn(status: NodeStatus, signal: AbortSignal, isForLocks?: boolean): Promise<void>
   /** The program locks, so it gets that warning from now on. */
   noteLocks(): void
-  isOutdatedBy(status: NodeStatus): boolean
+  isOutdatedBy(view: Pick<NodeStatus, 'epoch'>): boolean
 }
 
 interface Discovery extends OtherNodes {
@@ -36,8 +36,13 @@ interface Discovery extends OtherNodes {
   onReport(report: DialReport): void
 }
 
-export function createOtherNodes(given: string, options: DialOptions): Discovery {
-  const tokens = new Map<string, string>()
+/** `found`: the `tokens` of an earlier discovery. */
+export function createOtherNodes(
+  given: string,
+  options: DialOptions,
+  found: OtherNodes['tokens'] = new Map(),
+): Discovery {
+  const tokens = new Map(found)
   /** For each address that was dialed: whether it has ever answered. */
   const hasAnswered = new Map<string, boolean>()
   let isDirect = false
@@ -82,6 +87,7 @@ export function createOtherNodes(given: string, options: DialOptions): Discovery
       await Promise.all(chosen.map(note))
       lastStatus = status
       if (!signal.aborted) warnIfAlone()
+      if (!isCustom) await resolveAhead(tokens.keys())
     },
     onReport(report) {
       if (report.address === given) isDirect = report.isDirect

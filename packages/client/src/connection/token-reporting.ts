@@ -5,10 +5,11 @@
 import { createHash } from 'node:crypto'
 import type { SessionEvent } from '@holdfast/session'
 import type { SessionPort } from '@holdfast/session/internal'
+import type { LastKnown } from '@holdfast/transport/internal'
 import { freshToken, type TokenSource } from './fresh-token.ts'
 
 export interface PortWithToken extends SessionPort {
-  /** The token that the program has given since the dial, if any. */
+  /** The last result of the program's function, if it has one. */
   newestToken?(): string | undefined
 }
 
@@ -16,17 +17,17 @@ export interface PortWithToken extends SessionPort {
 export function withTokenReporting(
   port: SessionPort,
   source: TokenSource | undefined,
+  last: LastKnown<string>,
 ): PortWithToken {
   if (typeof source !== 'function') return port
   let tokenDigest: string | undefined
-  let newest: string | undefined
   const note = (token: string): void => {
-    newest = token
+    last.value = token
     tokenDigest = createHash('sha256').update(token.trim()).digest('hex')
   }
   return {
     ...port,
-    newestToken: () => newest,
+    newestToken: () => last.value,
     send(call) {
       const isAnswer = call.kind === 'ping' && tokenDigest !== undefined
       port.send(isAnswer ? { ...call, tokenDigest: tokenDigest as string } : call)

@@ -14,13 +14,7 @@ import {
   type SessionEnd,
   type SessionPort,
 } from '@holdfast/session/internal'
-import {
-  clearTimeout,
-  delay,
-  queueMicrotask,
-  setImmediate,
-  setTimeout,
-} from '@holdfast/transport/timers'
+import { delay, queueMicrotask, setImmediate } from '@holdfast/transport/timers'
 import { CallWatcher } from '../base/call-watcher.ts'
 import { runAll, warnOfCallback } from '../base/callbacks.ts'
 import { CallRefusedError, type ConnectError, SessionClosedError } from '../base/errors.ts'
@@ -43,8 +37,6 @@ import { Drain } from './drain.ts'
 /** Maps each callback to a copy that is bound to its async context. */
 export type Callbacks<Event> = Map<unknown, (event: Event) => unknown>
 
-/** The interval of node discovery. */
-const LEARN_MS = 30_000
 /** How long `connect` waits for the first discovery. */
 const FIRST_LEARN_MS = 1_000
 /**
@@ -101,7 +93,6 @@ export class SessionManager implements SessionHost {
   #lastFailure: { readonly error: unknown } | undefined
   #nextReview: PromiseWithResolvers<void> | undefined
   #dialing: Promise<void> | undefined
-  #learnTimer: NodeJS.Timeout | undefined
   #learning: Promise<void> | undefined
   #keepalive: Keepalive | undefined
   #calls = 0
@@ -287,7 +278,6 @@ export class SessionManager implements SessionHost {
 
   async close(): Promise<void> {
     this.#closing.abort(new SessionClosedError({ reason: 'asked' }))
-    clearTimeout(this.#learnTimer)
     // A lease that has expired unnoticed is the true reason for the loss of its locks.
     for (const session of this.sessions) session.isLeaseValid()
     this.step(() => this.machine.close())
@@ -440,15 +430,13 @@ export class SessionManager implements SessionHost {
     this.step(() => this.machine.onPrepared(session.machine))
   }
 
-  /** Node discovery: a program with one address asks for the others at each new node, and periodically. */
+  /** Node discovery: a program with one address asks for the others at each new node, and in each new view. */
   learn(session: Session, isForLocks = false): Promise<void> {
     const { others } = this.#options
     if (others === undefined || !this.reconnect || this.#closing.signal.aborted)
       return Promise.resolve()
     // The first lock asks again only if no other node was found: the cluster may have been forming.
     if (isForLocks && others.tokens.size > 0) return Promise.resolve(others.noteLocks())
-    clearTimeout(this.#learnTimer)
-    this.#learnTimer = setTimeout(() => this.present && this.learn(this.present), LEARN_MS).unref()
     // If the session ends first, the next one asks again.
     this.#learning = session.status().then(
       (status) => others.learn(status, this.#closing.signal, isForLocks),
@@ -458,6 +446,13 @@ export class SessionManager implements SessionHost {
       },
     )
     return this.#learning
+  }
+
+  async onView(view: { readonly epoch: number }): Promise<void> {
+    if (this.#options.others === undefined) return
+    // The answer to a query that is under way may have this view. A resolver may delay its end, but not a new query.
+    await Promise.race([this.#learning, delay(FIRST_LEARN_MS, undefined, { ref: false })])
+    if (this.present && this.#options.others?.isOutdatedBy(view)) await this.learn(this.present)
   }
 
   /** A program that watches the status learns of a new member at once. */

@@ -139,14 +139,14 @@ test.each([
 test.each(['EPERM', 'EACCES', 'EHOSTDOWN', 'ENETDOWN', 'ENOBUFS', 'EAI_FAIL', 'EUNHEARD'])(
   'a dial that fails with %s is tried again',
   async (code) => {
-    const address = (await door().listen()).replace('127.0.0.1', 'localhost')
     const lookup = vi
       .spyOn(dns, 'lookup')
-      .mockImplementationOnce(((_: never, __: never, done: (error: Error) => void) =>
+      .mockImplementation(((_: never, __: never, done: (error: Error) => void) =>
         setImmediate(done, Object.assign(new Error(code), { code }))) as never)
     open.push({ close: () => lookup.mockRestore() })
-    await dial(address)
-    expect(lookup).toHaveBeenCalledTimes(2)
+    await expect(dial('wss://n1.invalid:1', { patienceMs: 0 })).rejects.toMatchObject({
+      attempts: [{ mayPass: true, detail: expect.stringContaining(code) }],
+    })
   },
 )
 

@@ -310,6 +310,7 @@ const check = isUnion<SessionEvent>({
     {
       version: isUint(),
       clusterId: isName,
+      epoch: isUint(),
       threat: isReason,
       isRecovering: isFlag,
       wantsToken: isFlag,

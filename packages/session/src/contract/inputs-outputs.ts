@@ -39,6 +39,8 @@ export type SessionOutput =
   | { readonly kind: 'authority' }
   /** The session has resumed on this node, under this name. */
   | { readonly kind: 'rerouted'; readonly opened: Opened }
+  /** The node has a newer view than the session knew, so the members may have changed. */
+  | { readonly kind: 'view'; readonly epoch: number }
   /** The node leaves the cluster. It grants no new locks, and may end the session after `forMs`. */
   | { readonly kind: 'leaving'; readonly forMs: Millis }
   /** Backpressure has cleared: the node has read enough calls, so the program may request new locks. */

@@ -8,17 +8,19 @@ import {
 } from '@holdfast/transport/internal'
 import { lockModes, type SessionEvent } from '../model/messages.ts'
 
+const HEAD = { granted: 2, unlocked: 3, blocking: 4, queued: 7 } as const
 /** Only a client that has asked gets `extendedMs`, so that form needs no version of its own. */
-const HEAD = { granted: 2, unlocked: 3, blocking: 4, pong: 5, queued: 7, extendedPong: 8 } as const
+const PONG = { plain: 5, extended: 8, withEpoch: 9, withBoth: 10 } as const
 const FIELDS = {
   granted: ['kind', 'call', 'lock', 'outcome', 'mode', 'token'],
   unlocked: ['kind', 'call', 'lock', 'outcome'],
   blocking: ['kind', 'lock', 'mode'],
-  pong: ['kind', 'call', 'sent', 'authorityMs', 'extendedMs'],
+  pong: ['kind', 'call', 'sent', 'authorityMs', 'extendedMs', 'epoch'],
   queued: ['kind', 'call', 'lock', 'place'],
 } as const
 
 type Completion = Extract<SessionEvent, { readonly kind: 'completion' }>
+type Pong = Extract<SessionEvent, { readonly kind: 'pong' }>
 
 export const hotEvents: FixedForms<SessionEvent> = {
   write(to, event) {
@@ -38,12 +40,7 @@ export const hotEvents: FixedForms<SessionEvent> = {
         to.uint(event.place)
         return ifOnly(event, FIELDS.queued)
       case 'pong':
-        to.byte(event.extendedMs === undefined ? HEAD.pong : HEAD.extendedPong)
-        to.uint(event.call)
-        to.uint(event.sent)
-        to.millis(event.authorityMs)
-        if (event.extendedMs !== undefined) to.millis(event.extendedMs)
-        return ifOnly(event, FIELDS.pong)
+        return writePong(to, event)
       default:
         return 0
     }
@@ -58,20 +55,38 @@ export const hotEvents: FixedForms<SessionEvent> = {
         return { kind: 'blocking', lock: from.uint(), mode: from.oneOf(lockModes) }
       case HEAD.queued:
         return { kind: 'queued', call: from.uint(), lock: from.uint(), place: from.uint() }
-      case HEAD.pong:
-        return { kind: 'pong', call: from.uint(), sent: from.uint(), authorityMs: from.millis() }
-      case HEAD.extendedPong:
-        return {
-          kind: 'pong',
-          call: from.uint(),
-          sent: from.uint(),
-          authorityMs: from.millis(),
-          extendedMs: from.millis(),
-        }
+      case PONG.plain:
+      case PONG.extended:
+      case PONG.withEpoch:
+      case PONG.withBoth:
+        return readPong(from, head)
       default:
         return undefined
     }
   },
+}
+
+function writePong(to: ByteWriter, pong: Pong): number {
+  const { extendedMs, epoch } = pong
+  if (epoch === undefined) to.byte(extendedMs === undefined ? PONG.plain : PONG.extended)
+  else to.byte(extendedMs === undefined ? PONG.withEpoch : PONG.withBoth)
+  to.uint(pong.call)
+  to.uint(pong.sent)
+  to.millis(pong.authorityMs)
+  if (extendedMs !== undefined) to.millis(extendedMs)
+  if (epoch !== undefined) to.uint(epoch)
+  return ifOnly(pong, FIELDS.pong)
+}
+
+function readPong(from: ByteReader, head: number): Pong {
+  return {
+    kind: 'pong',
+    call: from.uint(),
+    sent: from.uint(),
+    authorityMs: from.millis(),
+    ...((head === PONG.extended || head === PONG.withBoth) && { extendedMs: from.millis() }),
+    ...(head >= PONG.withEpoch && { epoch: from.uint() }),
+  }
 }
 
 function writeCompletion(to: ByteWriter, event: Completion): number {

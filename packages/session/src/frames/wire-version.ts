@@ -9,7 +9,7 @@ import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import { offerIn } from '../model/offer.ts'
 
 /** The newest version of the session wire that this release speaks. */
-export const VERSION = 8
+export const VERSION = 9
 /** That of 0.5.0. */
 const VERSION_MIN = 8
 const GREETING: SessionEvent = {
@@ -28,7 +28,7 @@ export class PeerVersion {
   #hasGreeted = false
   /** True once a client has sent `ticket`: its next ping must name its version. */
   #isDue = false
-  #isKnown = false
+  #version: number | undefined
   #owesVersion = false
 
   /** The node notes each call that it has read. */
@@ -57,7 +57,8 @@ export class PeerVersion {
   }
 
   /** The events as the node sends them. */
-  eventsFor(events: readonly SessionEvent[]): readonly SessionEvent[] {
+  eventsFor(given: readonly SessionEvent[]): readonly SessionEvent[] {
+    const events = (this.#version ?? VERSION_MIN) < 9 ? given.map(inVersion8) : given
     if (this.#hasGreeted) return events
     const at = events.findIndex(({ kind }) => kind === 'opened')
     this.#hasGreeted = at >= 0
@@ -65,7 +66,14 @@ export class PeerVersion {
   }
 
   #hear(peer: string, version = 1): void {
-    if (!this.#isKnown && version < VERSION_MIN) this.refusal ??= olderPeer(peer)
-    this.#isKnown = true
+    this.#version ??= version
+    if (this.#version < VERSION_MIN) this.refusal ??= olderPeer(peer)
   }
+}
+
+/** A client of 0.5.0 would end the connection at a field that it does not know. */
+function inVersion8(event: SessionEvent): SessionEvent {
+  if (event.kind !== 'pong' || event.epoch === undefined) return event
+  const { epoch: _, ...pong } = event
+  return pong
 }

@@ -86,6 +86,7 @@ export class RoutedSession {
    * lease.
    */
   #hasAuthority = false
+  #epoch = 0
   ended: SessionEnd | undefined
   #lasts = false
   isLeaving = false
@@ -290,7 +291,7 @@ export class RoutedSession {
     const { kind } = event
     if (kind === 'completion' || kind === 'blocking' || kind === 'lost' || kind === 'space')
       this.#onLockEvent(event, now)
-    else if (kind === 'pong') this.#onPong(now)
+    else if (kind === 'pong') this.#onPong(event, now)
     else if ('call' in event) this.ledger.onEvent(event, now)
     else if (kind === 'revoking') this.#onRevoking(event, now)
     else if (kind === 'recovery') this.#put({ kind: 'recovery', recovery: event })
@@ -349,7 +350,10 @@ export class RoutedSession {
     this.#ping(now)
   }
 
-  #onPong(now: Instant): void {
+  #onPong({ epoch = 0 }: Event<'pong'>, now: Instant): void {
+    if (epoch > this.#epoch) this.#put({ kind: 'view', epoch })
+    // After a pong without a lease it says so again, because the status of such a node does not count.
+    this.#epoch = epoch
     const { opened } = this.failover.conn
     const isLeaseValid = now < this.trustedUntil
     if (isLeaseValid && !this.isLeaving && !this.#hasAuthority) {

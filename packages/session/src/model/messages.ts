@@ -267,6 +267,8 @@ export type SessionEvent =
       readonly wantsToken?: boolean
       /** Answers a ping that names a version, if the node grants a lease. */
       readonly clusterId?: string
+      /** That of the node's view, if it grants a lease. From version 9 on. */
+      readonly epoch?: number
       /** The version of the node: see `wire-version.ts`. */
       readonly version?: number
     }

@@ -49,6 +49,8 @@ export type KeepaliveOutput =
   | { readonly kind: 'status'; readonly status: NodeStatus }
   | { readonly kind: 'ended' }
 
+type Pong = Extract<SessionEvent, { readonly kind: 'pong' }>
+
 const OF_CONNECTION = [
   'opened',
   'attached',
@@ -68,6 +70,8 @@ export class KeepaliveSession implements Machine<KeepaliveInput, KeepaliveOutput
   readonly #outputs: KeepaliveOutput[] = []
   readonly #put = (output: KeepaliveOutput): void => void this.#outputs.push(output)
   #pingedAt: Instant
+  /** That of the last status query. A node of 0.5.0 names none, which counts as 0. */
+  #epoch: number | undefined
   #isOver = false
 
   constructor(options: KeepaliveOptions, now: Instant) {
@@ -146,10 +150,11 @@ export class KeepaliveSession implements Machine<KeepaliveInput, KeepaliveOutput
     else if (conn.attached !== undefined || cause.kind === 'disconnected') this.#end(false)
   }
 
-  #onRenewal(pong: Extract<SessionEvent, { readonly kind: 'pong' }>, now: Instant): void {
+  #onRenewal(pong: Pong, now: Instant): void {
     const { conn } = this.#failover
     const at = conn.onPong(pong, now)
     const { authorityMs, extendedMs } = pong
+    if (at !== undefined) this.#followView(pong)
     if (at === undefined || authorityMs === 0) return
     this.#put({ kind: 'news', news: { kind: 'answered', at, authorityMs } })
     if (extendedMs) this.#put({ kind: 'news', news: { kind: 'extended', at, forMs: extendedMs } })
@@ -158,13 +163,21 @@ export class KeepaliveSession implements Machine<KeepaliveInput, KeepaliveOutput
   #handleEvent(event: SessionEvent, now: Instant): void {
     const { conn, ledger } = this.#failover
     if (event.kind === 'closed') this.#end(false)
+    else if (event.kind === 'pong') this.#followView(event)
     else if (event.kind !== 'opened') ledger.onEvent(event, now)
     else {
       conn.lease.dropPings()
       conn.send({ kind: 'spare', call: OWN_CALL })
       this.#ping(now)
-      // The program may have blocked before it has learnt of other nodes.
-      conn.send({ kind: 'query', what: 'status', call: 1 })
+    }
+  }
+
+  /** Members come and go during a block. The status of a node without a lease does not count, so it is asked again. */
+  #followView({ authorityMs, epoch = 0 }: Pong): void {
+    if (authorityMs === 0) this.#epoch = undefined
+    else if (epoch !== this.#epoch && (!this.isTaken || this.#failover.isServing)) {
+      this.#epoch = epoch
+      this.#failover.conn.send({ kind: 'query', what: 'status', call: STAND_IN_CALL })
     }
   }
 

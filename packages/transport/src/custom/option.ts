@@ -49,7 +49,7 @@ export function resolveTransport(given: TransportOption): ResolvedTransport {
 const builtin = process.getBuiltinModule
 
 function locate(name: string): string {
-  if (/^(file|data):/.test(name)) return name
+  if (/^(file|data):/.test(name) || loaded.has(name)) return name
   const { dirname, resolve } = builtin('node:path')
   const isFile = builtin('node:fs').statSync(name, { throwIfNoEntry: false })?.isFile() === true
   const paths = [process.cwd(), dirname(resolve(process.argv[1] ?? '-'))]
@@ -65,23 +65,32 @@ function locate(name: string): string {
   }
 }
 
+/** A second `import` of a module may look for its file again, which a deploy may have removed. */
+const loaded = new Map<string, { readonly default?: unknown }>()
+
 /** Rejects with `TypeError`. */
 export async function loadTransport(given: TransportOption): Promise<TransportFactory> {
   const resolved = resolveTransport(given)
   if (typeof resolved === 'function') return resolved
   const { module, options } = resolved
-  const loading = URL.canParse(module)
-    ? import(/* webpackIgnore: true */ /* @vite-ignore */ module)
-    : importPackage(module)
-  const { default: exported } = await loading.catch((cause: unknown) => {
-    throw new TypeError(`transport: ${module} cannot be loaded: ${messageOf(cause)}`, { cause })
-  })
+  const namespace = loaded.get(module) ?? (await importModule(module))
+  loaded.set(module, namespace)
+  const exported = Object(namespace).default
   // CommonJS that was compiled from an ES module has its default export one level down.
   const create = exported?.default ?? exported
   if (typeof create === 'function') return (identity) => create(identity, options)
   throw new TypeError(
     `transport: ${module} needs a default export (identity, options) => Transport`,
   )
+}
+
+function importModule(module: string): Promise<{ readonly default?: unknown }> {
+  const loading = URL.canParse(module)
+    ? import(/* webpackIgnore: true */ /* @vite-ignore */ module)
+    : importPackage(module)
+  return loading.catch((cause: unknown) => {
+    throw new TypeError(`transport: ${module} cannot be loaded: ${messageOf(cause)}`, { cause })
+  })
 }
 
 /** An `import` in this file would look beside Holdfast, and not in the working directory. */

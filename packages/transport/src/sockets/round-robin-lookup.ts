@@ -4,20 +4,18 @@
  */
 import type { LookupAddress } from 'node:dns'
 import type { LookupFunction } from 'node:net'
+import { lookupOf } from './known-hosts.ts'
 
 /** The record with which the last dial of each address has begun. */
 const lastFirst = new Map<string, string>()
 
 /** Returns a `lookup` for a socket. Each dial of the address begins with another record of the family that the system prefers. */
 export function lookupInTurn(address: string): LookupFunction {
-  return (host, options, done) =>
-    process.getBuiltinModule('node:dns').lookup(host, { ...options, all: true }, (error, found) => {
-      const records = error === null ? rotate(found, lastFirst.get(address)) : []
-      const [first] = records
-      if (first === undefined) return done(error, [])
-      lastFirst.set(address, first.address)
-      return options.all === true ? done(null, records) : done(null, first.address, first.family)
-    })
+  return lookupOf((found) => {
+    const records = rotate(found, lastFirst.get(address))
+    if (records[0]) lastFirst.set(address, records[0].address)
+    return records
+  })
 }
 
 /** The records are sorted, because a resolver that rotates them itself could cancel out this rotation. */

@@ -107,6 +107,7 @@ export function randomBytes(length: number): Buffer {
 
 /** `isDirect` of a socket tells whether its node is on the same machine. */
 export const isLoopback = (): boolean => true
+export const resolveAhead = async (): Promise<undefined> => undefined
 export const readLoopbackToken = async (): Promise<undefined> => undefined
 
 interface Dialer {

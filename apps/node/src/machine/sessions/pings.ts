@@ -47,7 +47,7 @@ export class Pings {
       authorityMs,
       ...(threat !== undefined && { threat }),
       ...(this.#isRecovering(now) && { isRecovering: true }),
-      ...this.#clusterFor(ping, grantedMs),
+      ...this.#viewFor(ping, grantedMs),
     } as const
     if (!extension) return pong
     const forMs = lifetimes.forClients(extension.forMs)
@@ -72,11 +72,12 @@ export class Pings {
     return isInGrace || Boolean(ghosts?.length) || !routes.registry.isSettled
   }
 
-  /** Only a cluster that grants leases can be a second one beside another. */
-  #clusterFor({ version }: Ping, grantedMs: Millis): { readonly clusterId?: string } {
+  /** Without a lease the view may be old. And only a cluster that grants leases can be a second one beside another. */
+  #viewFor({ version }: Ping, grantedMs: Millis): { epoch?: number; clusterId?: string } {
     const { view } = this.#context.membership
-    const isDue = view !== undefined && grantedMs > 0 && version !== undefined
-    return isDue ? { clusterId: view.clusterId } : {}
+    if (view === undefined || grantedMs <= 0) return {}
+    const { epoch, clusterId } = view
+    return version === undefined ? { epoch } : { epoch, clusterId }
   }
 
   #watchBlock(open: OpenSession, isBlocked: boolean, now: Instant): void {

@@ -1,6 +1,9 @@
 /**
- * The keepalive thread of a process. It only watches, until a program with locks blocks its event loop. Then it loads
- * the client, and keeps that program's sessions alive until the event loop runs again.
+ * The keepalive thread of a process. It only watches, until a program with locks blocks its event loop. Then it keeps
+ * that program's sessions alive until the event loop runs again.
+ *
+ * Invariant: it loads no file during a block, in which the program may remove its installation. The published package
+ * has this script as one text, which contains the driver. There the `import` only evaluates it, so an idle thread stays small.
  */
 
 import { type MessagePort, receiveMessageOnPort, workerData } from 'node:worker_threads'
@@ -8,6 +11,7 @@ import type { Instant, Millis } from '@holdfast/primitives'
 import { clearTimeout, setTimeout, sharedNow } from '@holdfast/transport/timers'
 import type { KeepaliveDriver } from './keepalive-driver.ts'
 import {
+  type LoadRequest,
   SESSIONS_WITH_LOCKS,
   type ToThread,
   type Watched,
@@ -98,8 +102,18 @@ class Watch implements Watched {
   }
 }
 
+async function load({ transport, port }: LoadRequest): Promise<void> {
+  await loadDriver()
+  // The program's own dial reports a module that cannot be loaded.
+  await Driver?.loadTransport(transport).catch(() => undefined)
+  port.close()
+}
+
+type Request = WatchRequest | LoadRequest | { readonly cas: readonly string[] }
+
 const requests: MessagePort = workerData
-requests.on('message', (request: WatchRequest | { readonly cas: readonly string[] }) => {
+requests.on('message', (request: Request) => {
   if ('cas' in request) newCas = request.cas
+  else if ('transport' in request) void load(request)
   else new Watch(request)
 })

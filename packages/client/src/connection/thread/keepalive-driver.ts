@@ -8,18 +8,23 @@ import {
   type KeepaliveOutput,
   KeepaliveSession,
   MirrorReader,
+  type NodeStatus,
   type RouteState,
   type SessionPort,
   type SessionPortEvents,
 } from '@holdfast/session/internal'
-import { timeOfDay } from '@holdfast/transport/timers'
+import { adoptHosts, knownHosts } from '@holdfast/transport/internal'
+import { loadTransport } from '@holdfast/transport/internal/sockets'
+import { delay, timeOfDay } from '@holdfast/transport/timers'
 import { createGuardedClock } from '../../base/guarded-clock.ts'
 import { withClusterCheck } from '../cluster-id.ts'
 import { createPortOpener, type DialOptions, dialOnce, withReports } from '../dial.ts'
 import { type DialNext, Driver, type DriverOptions, FIRST } from '../driver.ts'
+import { adoptCa } from '../fresh-ca.ts'
 import { createOtherNodes, type OtherNodes } from '../node-discovery.ts'
 import { ThreadMemory } from './session-memory.ts'
 import {
+  type FoundMembers,
   type LeaseUpdate,
   type Nodes,
   type PublishedState,
@@ -30,6 +35,7 @@ import {
 
 /** Less is the jitter of two readings of the clocks. */
 const JUMP_MS_MIN = 20
+const RESOLVE_MS = 250
 
 interface Parts {
   readonly watched: Watched
@@ -40,6 +46,7 @@ interface Parts {
 
 export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
   static readonly trustCas: typeof trustCas = trustCas
+  static readonly loadTransport: typeof loadTransport = loadTransport
   renewedAt: Instant | undefined
   readonly #machine: KeepaliveSession
   readonly #parts: Parts
@@ -51,6 +58,8 @@ export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
     published: PublishedState,
     nodes: Nodes,
   ): KeepaliveDriver | undefined {
+    adoptHosts(nodes.hosts)
+    adoptCa(nodes.dialing.tls ?? {})
     return KeepaliveDriver.start(watched, published, dialsOf(nodes, published.state.opened.node))
   }
 
@@ -119,20 +128,35 @@ export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
   }
 
   protected execute(output: KeepaliveOutput): void {
-    const { watched, version, others } = this.#parts
-    if (output.kind === 'status') void others?.learn(output.status, this.#ending.signal)
+    const { watched, version } = this.#parts
+    if (output.kind === 'status') void this.#learn(output.status)
     else if (output.kind === 'news') {
-      const { port, ofSession, ofProgram } = watched.request
       if (output.news.kind === 'answered') {
         this.renewedAt = output.news.at
-        Atomics.add(ofProgram, RENEWALS, 1)
+        Atomics.add(watched.request.ofProgram, RENEWALS, 1)
       }
-      port.postMessage({ ...output.news, version } satisfies LeaseUpdate)
-      Atomics.add(ofSession, UPDATES, 1)
+      this.#post({ ...output.news, version })
     } else {
       this.#ending.abort()
       this.stop()
     }
+  }
+
+  async #learn(status: NodeStatus): Promise<void> {
+    const { others } = this.#parts
+    if (others === undefined) return
+    const learning = others.learn(status, this.#ending.signal, false)
+    // One name that hangs must not keep the others from the program.
+    await Promise.race([learning, delay(RESOLVE_MS)])
+    // Otherwise the program runs, and has asked by itself.
+    if (this.#ending.signal.aborted) return
+    this.#post({ kind: 'members', status, hosts: knownHosts(others.tokens.keys()) })
+  }
+
+  #post(message: LeaseUpdate | FoundMembers): void {
+    const { port, ofSession } = this.#parts.watched.request
+    port.postMessage(message)
+    Atomics.add(ofSession, UPDATES, 1)
   }
 }
 
@@ -158,10 +182,9 @@ type DialOwn = (signal: AbortSignal) => Promise<SessionPort>
 
 function dialsOf({ address, clusterId, given, follows, dialing }: Nodes, node: string): Dials {
   const options = dialing as DialOptions
-  const others = follows ? createOtherNodes(given[0] ?? '', options) : undefined
+  const others = follows ? createOtherNodes(given[0] ?? '', options, dialing.tokens) : undefined
   const once = others ? withReports(dialOnce, others.onReport) : dialOnce
   const openPort = createPortOpener(given, { ...options, patienceMs: 0 }, once)
-  const tokens = (): Map<string, string> => new Map([...(others?.tokens ?? []), ...dialing.tokens])
   // A blocked program cannot stop its work, so its locks stay in their cluster. It judges when it runs again.
   const onLease = (id = clusterId): Promise<string> | undefined =>
     id === (clusterId ?? id) ? undefined : Promise.resolve('the node is of another cluster')
@@ -173,7 +196,9 @@ function dialsOf({ address, clusterId, given, follows, dialing }: Nodes, node: s
       node,
     ),
     dial: async (signal, _, seeker) =>
-      withClusterCheck(await openPort(signal, tokens(), undefined, true, seeker), { onLease }),
+      withClusterCheck(await openPort(signal, others?.tokens, undefined, true, seeker), {
+        onLease,
+      }),
   }
 }
 

@@ -5,18 +5,24 @@ import type { Instant, Millis } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 import type { RoutedOptions, RouteState, StandInNews } from '@holdfast/session/internal'
 import { LONG_BLOCK_MS } from '@holdfast/session/internal'
+import type { TransportModule } from '@holdfast/transport'
+import { adoptHosts, knownHosts } from '@holdfast/transport/internal'
 import { sharedNow, timeOfDay } from '@holdfast/transport/timers'
+import { resolveAhead } from '@holdfast/transport-ws/internal'
 import { type Dial, type Dialing, dialOnce } from '../dial.ts'
+import { withFreshCa, withLastCa } from '../fresh-ca.ts'
 import type { Keepalive, KeepaliveLink } from '../keepalive-contract.ts'
+import type { OtherNodes } from '../node-discovery.ts'
 import type { PortWithToken } from '../token-reporting.ts'
-import { ProgramMemory } from './session-memory.ts'
+import { ProgramMemory, type Words } from './session-memory.ts'
 import { shareCas, threadPort } from './start-thread.ts'
 import {
+  type FoundMembers,
   type LeaseUpdate,
+  type LoadRequest,
   type Nodes,
   RENEWALS,
   SESSIONS_WITH_LOCKS,
-  type SharedSessionParts,
   type ToThread,
   UPDATES,
   type WatchRequest,
@@ -24,6 +30,8 @@ import {
 
 /** How often the thread gets the newest token and addresses. */
 const NODES_MS: Millis = 2_000
+/** How often host names are resolved and the CA file is read, so that a failover has recent values to fall back on. */
+const REFRESH_MS: Millis = 30_000
 const NOTHING: readonly never[] = []
 
 interface RedialablePort extends PortWithToken {
@@ -39,8 +47,18 @@ export const dialForThread: Dial = async (addresses, dialing, signal) => {
 
 interface KeepaliveSettings extends Pick<Nodes, 'given'> {
   readonly mayBlockMs: Millis
-  /** The discovered addresses. Absent without discovery. */
-  readonly tokens: ReadonlyMap<string, string> | undefined
+  /** Absent without discovery. */
+  readonly others: OtherNodes | undefined
+}
+
+/** Resolves when the thread has loaded the module or has failed. After the first lock, its files may be gone. */
+export async function loadInThread(transport: TransportModule): Promise<void> {
+  const thread = threadPort()
+  if (thread === undefined) return
+  const { port1, port2: port } = new MessageChannel()
+  thread.postMessage({ transport, port } satisfies LoadRequest, [port])
+  // Only a port that listens for messages keeps the process alive.
+  await new Promise((resolve) => port1.on('message', resolve).once('close', resolve))
 }
 
 export class ThreadKeepalive implements Keepalive {
@@ -48,6 +66,7 @@ export class ThreadKeepalive implements Keepalive {
   readonly ofProgram: Int32Array = new Int32Array(new SharedArrayBuffer(8))
   readonly turnAt: Float64Array = new Float64Array(new SharedArrayBuffer(8))
   #renewals: number | undefined = 0
+  #refreshedAt: Instant = sharedNow()
 
   constructor(settings: KeepaliveSettings) {
     this.settings = settings
@@ -67,84 +86,137 @@ Move long synchronous work to a worker, or limit it with mayBlockMs.`
     process.emitWarning(text, 'HoldfastBlockWarning')
   }
 
-  watch(options: RoutedOptions, route: number, portOf: PortOf): KeepaliveLink | undefined {
-    const thread = threadPort()
-    if (thread === undefined || options.offer === undefined) return undefined
-    const { port1, port2: port } = new MessageChannel()
-    const { mayBlockMs } = this.settings
+  watch(
+    options: RoutedOptions,
+    route: number,
+    portOf: PortOf,
+    now: () => Instant,
+  ): KeepaliveLink | undefined {
+    if (options.offer === undefined) return undefined
+    const { mayBlockMs, others } = this.settings
     // Only watched sessions report their turns.
     if (this.ofProgram[SESSIONS_WITH_LOCKS] === 0) this.turnAt[0] = sharedNow()
-    const request: WatchRequest = {
-      ...{ port, ofProgram: this.ofProgram, turnAt: this.turnAt, mayBlockMs },
+    const request: Omit<WatchRequest, 'port'> = {
+      ...{ ofProgram: this.ofProgram, turnAt: this.turnAt, mayBlockMs },
       ofSession: new Int32Array(new SharedArrayBuffer(12)),
       secret: options.offer.secret,
       introduction: options.introduction,
       // With a cap, a hung program keeps its locks only for the base lease beyond it.
       limits: mayBlockMs < Infinity ? { ...options.limits, sessionTimeoutMs: 0 } : options.limits,
     }
-    thread.postMessage(request, [port])
-    return new SessionLink({ ...request, port: port1 }, route, (connection) =>
-      this.#nodesOf(portOf(connection)),
-    )
+    let watcher: MessagePort | undefined
+    return new SessionLink(request, route, now, {
+      newPort() {
+        const thread = threadPort()
+        if (thread === undefined || thread === watcher) return undefined
+        watcher = thread
+        const { port1, port2: port } = new MessageChannel()
+        thread.postMessage({ ...request, port } satisfies WatchRequest, [port])
+        return port1
+      },
+      nodesOf: (connection) => this.#nodesOf(portOf(connection)),
+      onMembers({ status, hosts }) {
+        adoptHosts(hosts)
+        void others?.learn(status, AbortSignal.abort(), false)
+      },
+    })
   }
 
   #nodesOf(port: RedialablePort | undefined): Nodes | undefined {
     if (port?.dialing === undefined) return undefined
-    const { tokens } = this.settings
+    const { others } = this.settings
     // Signals and callbacks cannot be sent to a thread.
     const { cluster, tls, outliveMs, members, transport } = port.dialing
-    const given = members?.map(({ address }) => address) ?? this.settings.given
-    const isTls = (one = ''): boolean => /^(wss|tls):/i.test(one)
-    if (transport !== undefined || [port.address, ...given].some(isTls)) shareCas()
-    const token = port.newestToken?.() ?? port.dialing.token
-    const dialing = defined<Dialing>({
-      cluster,
-      token,
-      tls,
-      outliveMs,
-      members,
-      transport,
-      tokens: tokens ?? new Map(),
-    })
     const [address, clusterId] = [port.address ?? '', port.clusterId?.()]
-    return { address, clusterId, given, follows: tokens !== undefined, dialing }
+    const given = members?.map((member) => member.address) ?? this.settings.given
+    const tokens = others?.tokens ?? new Map()
+    const urls = transport === undefined ? [address, ...given, ...tokens.keys()] : []
+    if (transport !== undefined || urls.some((one) => /^(wss|tls):/i.test(one))) shareCas()
+    this.#refresh(urls, tls)
+    const dialing = defined<Dialing>({
+      ...{ cluster, outliveMs, members, transport, tokens },
+      token: port.newestToken?.() ?? port.dialing.token,
+      tls: tls && withLastCa(tls),
+    })
+    const follows = others !== undefined
+    return { address, clusterId, given, follows, dialing, hosts: knownHosts(urls) }
+  }
+
+  #refresh(urls: readonly string[], tls: Dialing['tls']): void {
+    if (sharedNow() < this.#refreshedAt + REFRESH_MS) return
+    this.#refreshedAt = sharedNow()
+    void Promise.allSettled([resolveAhead(urls), tls && withFreshCa(tls)])
   }
 }
 
 type PortOf = (connection: number) => RedialablePort | undefined
 
-type NodesOf = (connection: number) => Nodes | undefined
+/** What a link to the keepalive thread needs of its program. */
+interface LinkOwner {
+  /** Lets a thread that has started since the last call watch the session, and returns the port to it. */
+  newPort(): MessagePort | undefined
+  nodesOf(connection: number): Nodes | undefined
+  onMembers(found: FoundMembers): void
+}
 
 export class SessionLink extends ProgramMemory implements KeepaliveLink {
-  readonly #request: SharedSessionParts
-  readonly #nodesOf: NodesOf
+  readonly #ofSession: Int32Array
+  readonly #now: () => Instant
+  #owner: LinkOwner | undefined
+  /** Absent until a thread has started. */
+  #port: MessagePort | undefined
+  #log: Uint8Array | undefined
   #told = { connection: 0, at: -Infinity }
   #updates = 0
 
-  constructor(request: SharedSessionParts, route: number, nodesOf: NodesOf) {
-    super(request, route, (log) => request.port.postMessage({ log } satisfies ToThread))
-    this.#request = request
-    this.#nodesOf = nodesOf
+  constructor(
+    shared: Words & { readonly port?: MessagePort },
+    route: number,
+    now: () => Instant,
+    owner?: LinkOwner,
+  ) {
+    super(shared, route, (log) => {
+      this.#log = log
+      this.#port?.postMessage({ log } satisfies ToThread)
+    })
+    this.#ofSession = shared.ofSession
+    this.#port = shared.port
+    this.#now = now
+    this.#owner = owner
   }
 
-  publish(state: RouteState, now: Instant): void {
-    const published = { state, version: this.version, now, shared: sharedNow(), wall: timeOfDay() }
+  publish(state: RouteState): void {
+    this.#followThread()
+    // In this order, a pause between the readings makes the thread underestimate the lease.
+    const [shared, now] = [sharedNow(), this.#now()]
+    const published = { state, version: this.version, now, shared, wall: timeOfDay() }
     const isKnown = state.connection === this.#told.connection && now < this.#told.at + NODES_MS
-    const nodes = isKnown ? undefined : this.#nodesOf(state.connection)
+    const nodes = isKnown ? undefined : this.#owner?.nodesOf(state.connection)
     if (nodes !== undefined) this.#told = { connection: state.connection, at: now }
-    this.#request.port.postMessage({ published, ...(nodes && { nodes }) } satisfies ToThread)
+    this.#port?.postMessage({ published, ...(nodes && { nodes }) } satisfies ToThread)
+  }
+
+  /** The program has the session while it publishes, so the old port has at most renewals, which it can do without. */
+  #followThread(): void {
+    const port = this.#owner?.newPort()
+    if (port === undefined) return
+    this.#port?.close()
+    this.#port = port
+    this.#told = { connection: 0, at: -Infinity }
+    if (this.#log) port.postMessage({ log: this.#log } satisfies ToThread)
   }
 
   /** The thread's lease updates since the last call, converted to the clock of `now`. */
   readNews(now: Instant): Iterable<StandInNews> {
-    const updates = Atomics.load(this.#request.ofSession, UPDATES)
-    if (updates === this.#updates) return NOTHING
+    const updates = Atomics.load(this.#ofSession, UPDATES)
+    if (updates === this.#updates || this.#port === undefined) return NOTHING
     this.#updates = updates
-    return readLeaseUpdates(this.#request.port, now, this.confirmedVersion)
+    return readLeaseUpdates(this.#port, now, this.confirmedVersion, this.#owner?.onMembers)
   }
 
   close(): void {
-    this.#request.port.close()
+    this.#port?.close()
+    this.#owner = undefined
   }
 }
 
@@ -153,11 +225,13 @@ export function* readLeaseUpdates(
   port: MessagePort,
   now: Instant,
   fromVersion = 0,
+  onMembers?: LinkOwner['onMembers'],
 ): Iterable<StandInNews> {
   for (;;) {
-    const update: LeaseUpdate | undefined = receiveMessageOnPort(port)?.message
+    const update: LeaseUpdate | FoundMembers | undefined = receiveMessageOnPort(port)?.message
     if (update === undefined) return
-    if ((update.version ?? 0) < fromVersion) continue
-    yield update.kind === 'ended' ? update : { ...update, at: now - (sharedNow() - update.at) }
+    if (update.kind === 'members') onMembers?.(update)
+    else if ((update.version ?? 0) >= fromVersion)
+      yield update.kind === 'ended' ? update : { ...update, at: now - (sharedNow() - update.at) }
   }
 }

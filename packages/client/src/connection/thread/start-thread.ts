@@ -3,13 +3,20 @@
 import { existsSync } from 'node:fs'
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import { caSender } from '@holdfast/driver/internal'
+import type { Instant, Millis } from '@holdfast/primitives'
+import { performance } from '@holdfast/transport/timers'
 import { warnOfFallback } from '../../base/fallback-warning.ts'
 import { threadCode } from './thread-code.ts'
 import { threadFlags } from './thread-flags.ts'
+import { roomForThread } from './thread-room.ts'
+
+const CODE_MIB = 16
+const RETRY_MS: Millis = 1_000
 
 /** All sessions of the process share one thread. */
 let thread: MessagePort | undefined
 let sendCas: (() => void) | undefined
+let retryAt: Instant = -Infinity
 
 /** Lets the thread trust the CAs that the program trusts now. */
 export function shareCas(): void {
@@ -17,48 +24,51 @@ export function shareCas(): void {
 }
 
 /**
- * The port for requests, or `undefined` if no thread can start. Bun and Deno may lose a message posted to the `Worker`
- * itself while it loads.
+ * The port for requests, or `undefined` while no thread can start. A thread that has failed is started again, with a new
+ * port. Bun and Deno may lose a message posted to the `Worker` itself while it loads.
  */
 export function threadPort(): MessagePort | undefined {
-  if (thread !== undefined) return thread
+  if (thread !== undefined || performance.now() < retryAt) return thread
   const { port1: requests, port2: theirs } = new MessageChannel()
+  const onEnd = (): void => {
+    // An open port is never collected.
+    requests.close()
+    thread = undefined
+    retryAt = performance.now() + RETRY_MS
+  }
   try {
-    startWorker(threadScript(import.meta.url), theirs)
+    startWorker(threadScript(import.meta.url), theirs).once('exit', onEnd)
     thread = requests
     sendCas = caSender((cas) => requests.postMessage({ cas }))
   } catch (error) {
-    // An open port is never collected, and each session tries again.
-    requests.close()
+    onEnd()
     warnOfFallback('thread', error)
   }
   return thread
 }
 
-function startWorker(start: string, theirs: MessagePort): void {
+function startWorker(start: string, theirs: MessagePort): Worker {
   const started = new Worker(start, {
     eval: true,
     workerData: theirs,
     transferList: [theirs],
     name: 'holdfast keepalive',
+    resourceLimits: roomForThread(CODE_MIB),
     ...threadFlags(process),
   })
   started.on('error', (error) => warnOfFallback('thread', error))
-  started.once('exit', () => {
-    thread = undefined
-  })
   started.unref()
+  return started
 }
 
-/** A bundler leaves the thread's file behind, and in a CommonJS bundle `url` is absent. */
+/** The published package has the script as a text. In a CommonJS bundle `url` is absent. */
 function threadScript(url = ''): string {
+  const code = threadCode()
+  if (code !== undefined) return code
   // The tests run the sources.
   const file = url.replace(/start-thread(\.[jt]s)(\?.*)?$/, 'connection-thread$1')
   // A thread inherits the flags of `node`, and with `--input-type` it cannot start from a file.
-  if (file !== url && file.startsWith('file:') && existsSync(new URL(file))) {
+  if (file !== url && file.startsWith('file:') && existsSync(new URL(file)))
     return `import(${JSON.stringify(file)})`
-  }
-  const code = threadCode()
-  if (code !== undefined) return code
   throw new Error('its file is missing: tell your bundler that @holdfast/client is external')
 }

@@ -1,2 +1,2 @@
-/** All of `connection-thread.ts` as one script, for programs in a bundle. Only the published package has it. */
+/** All of `connection-thread.ts` as one script, so that the thread needs no file. Only the published package has it. */
 export const threadCode = (): string | undefined => undefined

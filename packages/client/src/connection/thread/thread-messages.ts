@@ -1,15 +1,17 @@
-/** What passes between a program and the keepalive thread. The thread loads only this before a program blocks. */
+/** What passes between a program and the keepalive thread. */
 
 import type { MessagePort } from 'node:worker_threads'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
-import type { ClientLimits, RouteState, StandInNews } from '@holdfast/session/internal'
+import type { ClientLimits, NodeStatus, RouteState, StandInNews } from '@holdfast/session/internal'
+import type { TransportModule } from '@holdfast/transport'
+import type { HostRecords } from '@holdfast/transport/internal'
 import type { Dialing } from '../dial.ts'
 
 /** The words of a session. */
 export const OWNER = 0
 export const LENGTH = 1
-/** How many lease updates the thread has posted. */
+/** How many messages the thread has posted. */
 export const UPDATES = 2
 /** The words of a program. */
 export const SESSIONS_WITH_LOCKS = 0
@@ -18,7 +20,7 @@ export const RENEWALS = 1
 
 /** What a thread needs to take a session over. */
 export interface SharedSessionParts {
-  /** Takes `ToThread`, and gives `LeaseUpdate`. */
+  /** Takes `ToThread`, and gives `LeaseUpdate` and `FoundMembers`. */
   readonly port: MessagePort
   readonly ofSession: Int32Array
   readonly ofProgram: Int32Array
@@ -44,6 +46,20 @@ export interface Nodes {
   /** True if the thread may use discovered addresses. */
   readonly follows: boolean
   readonly dialing: Dialing
+  readonly hosts: HostRecords
+}
+
+/** Asks the thread to load a transport's module, and then to close `port`. */
+export interface LoadRequest {
+  readonly transport: TransportModule
+  readonly port: MessagePort
+}
+
+/** The members that the thread has found. After a long block, they may be the only ones left. */
+export interface FoundMembers {
+  readonly kind: 'members'
+  readonly status: NodeStatus
+  readonly hosts: HostRecords
 }
 
 export interface PublishedState {

@@ -1,0 +1,76 @@
+/**
+ * The numeric addresses of host names. `dns.lookup` waits in libuv's pool, which the program may have filled, so a dial
+ * falls back on the last answer. Sockets still get the name, and so TLS verifies it.
+ */
+import type { LookupAddress } from 'node:dns'
+import type { LookupFunction } from 'node:net'
+import { LastKnown } from '../adapter/last-known.ts'
+
+/** By host name. */
+export type HostRecords = ReadonlyMap<string, readonly LookupAddress[]>
+
+/** Peers may come and go under ever new names. */
+const HOSTS_MAX = 1_024
+/** Each thread has its own. The one that was used last comes last. */
+const hosts = new Map<string, LastKnown<readonly LookupAddress[]>>()
+
+function entryOf(host: string): LastKnown<readonly LookupAddress[]> {
+  const entry = hosts.get(host) ?? new LastKnown()
+  hosts.delete(host)
+  hosts.set(host, entry)
+  if (hosts.size > HOSTS_MAX) hosts.delete(hosts.keys().next().value as string)
+  return entry
+}
+
+function recordsOf(host: string): Promise<readonly LookupAddress[]> {
+  const dns = process.getBuiltinModule('node:dns')
+  const entry = entryOf(host)
+  // As `net.connect` asks.
+  const hints = process.platform === 'win32' ? 0 : dns.ADDRCONFIG
+  const read = (): Promise<readonly LookupAddress[]> =>
+    new Promise((resolve, reject) =>
+      dns.lookup(host, { hints, all: true }, (error, found) => {
+        // The addresses of a deleted name may pass to another machine. Other errors mean an outage of the resolver.
+        if (error?.code === 'ENOTFOUND') entry.value = undefined
+        return error ? reject(error) : resolve(found)
+      }),
+    )
+  return entry.get(read)
+}
+
+/** Returns a `lookup` for a socket. `order` may rearrange the records. */
+export function lookupOf(
+  order: (records: LookupAddress[]) => LookupAddress[] = (records) => records,
+): LookupFunction {
+  return (host, { all }, done) =>
+    void recordsOf(host).then(
+      (found) => {
+        const records = order([...found])
+        if (all) done(null, records)
+        else done(null, records[0]?.address ?? '', records[0]?.family)
+      },
+      (error) => done(error, []),
+    )
+}
+
+function namesIn(addresses: Iterable<string>): readonly string[] {
+  const { isIP } = process.getBuiltinModule('node:net')
+  const all = Array.from(addresses, (one) => URL.parse(one)?.hostname ?? '')
+  return [...new Set(all)].filter((host) => /^[^[]/.test(host) && isIP(host) === 0)
+}
+
+/** Resolves the names in these URLs before a dial needs them. Never rejects. */
+export async function resolveAhead(addresses: Iterable<string>): Promise<void> {
+  await Promise.allSettled(namesIn(addresses).map(recordsOf))
+}
+
+/** What this thread knows of the names in these URLs, for another thread. */
+export function knownHosts(addresses: Iterable<string>): HostRecords {
+  const known = namesIn(addresses).map((host) => [host, hosts.get(host)?.value ?? []] as const)
+  return new Map(known.filter(([, records]) => records.length > 0))
+}
+
+/** Takes what another thread knows. */
+export function adoptHosts(records: HostRecords): void {
+  for (const [host, found] of records) entryOf(host).value = found
+}

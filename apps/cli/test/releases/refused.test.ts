@@ -31,6 +31,9 @@ function start(command: readonly string[], variables = {}) {
 const holdfast = (checkout: string, args: readonly string[], variables = {}) =>
   start([process.execPath, SOURCE, join(checkout, 'apps/cli/src/main.ts'), ...args], variables)
 
+/** The checkouts whose nodes have that setting. */
+const hasSessionTimeout = new Set([REPOSITORY])
+
 /** Returns a function that starts the node with that number. With a session timeout, an old node would stop by itself. */
 async function newCluster(kind: string) {
   const [folder, ports] = [newFolder(), [await getPort(), await getPort(), await getPort()]]
@@ -42,7 +45,7 @@ async function newCluster(kind: string) {
       alone: [],
     }[kind]
     const flags = [`--name=n${at}`, `--port=${ports[at]}`, `--data-dir=${folder}/n${at}`, ...own]
-    if (checkout === REPOSITORY) flags.push('--session-timeout-ms=0')
+    if (hasSessionTimeout.has(checkout)) flags.push('--session-timeout-ms=0')
     const node = holdfast(checkout, ['node', '--quick-start', ...flags])
     return { ...node, address: `ws://127.0.0.1:${ports[at]}` }
   }
@@ -60,6 +63,7 @@ describe.runIf(isOnDemand && Object.values(RELEASES).every(hasCommit)).each(Obje
     let old: string
     beforeAll(() => {
       old = checkOut(RELEASES[release])
+      if (release === '0.4.0') hasSessionTimeout.add(old)
     })
     afterAll(() => rmSync(old, { recursive: true }))
 

@@ -2,7 +2,6 @@ package holdfast
 
 import (
 	"context"
-	"fmt"
 	"math"
 	"sync/atomic"
 	"time"

@@ -378,7 +378,9 @@ export class Routes {
   }
 
   #mayAnswer(request: PendingRequest): boolean {
-    const { what, id, route } = request.message
+    const { what, id, route, entry } = request.message
+    // A flush has no entry, and so leaves the note on the disk.
+    if (what === 'register' && entry === undefined) return true
     if (what === 'register') return request.own === undefined || !this.#node.note.stands // T8
     if (what === 'move')
       return this.#earlier(request).every(

@@ -174,7 +174,7 @@ export const movePlants: readonly Bug[] = [
   },
   {
     name: 'late-request-taken',
-    seed: 13,
+    seed: 4,
     file: masterRoutes,
     find: 'for (const lower of all.slice(1)) lower.isOutdated = true',
     replace: '',

@@ -107,7 +107,8 @@ async function checkRuns(kind: string, callsOf, isDue: boolean): Promise<void> {
 
 /** A node refuses a program that asks for more than the cluster's session timeout. */
 async function findTiming(timing: string): Promise<void> {
-  assert.equal((await cluster.status()).timing, timing)
+  // The fixtures' timeout is longer than their grace period, so its conversion only drops that.
+  assert.equal((await cluster.status()).timing, timing.replace(/ graceMs=\d+/, ''))
   const sessionTimeoutMs = Number(/sessionTimeoutMs=(\d+)/.exec(timing)[1])
   await (await open({ sessionTimeoutMs })).close()
   await assert.rejects(open({ sessionTimeoutMs: sessionTimeoutMs + 1 }), /session ?timeout/i)

@@ -64,7 +64,7 @@ export interface NodeEntryOptions {
   /**
    * How long a new cluster keeps the locks of a silent remote client, 0 to 10,000 ms. A node stops if this
    * differs from an existing cluster's; change that with `holdfast timing`. With 0 it keeps them only for the lease
-   * duration, 3 s. Default 10,000 in `embed` with `clientToken`, `accessFile`, `socketPath` or a fixed port, and else 0.
+   * duration, 3 s. Default 10,000.
    */
   readonly sessionTimeoutMs?: number
 }
@@ -161,7 +161,7 @@ export interface NodeOptions extends NodeEntryOptions, NodeStoreOptions, NodeCre
    * - `'node'`: the cluster still waits for that node's lease to expire, because its remote clients rely on
    *   their locks until then.
    * - `'node-and-clients'`: the cluster does not wait for that lease. Use it only if every client of
-   *   that node is stopped, on any host. A session timeout or a grace period still applies.
+   *   that node is stopped, on any host. The session timeout still applies.
    *
    * A rejection is retried with backoff of up to 30 s. Until the call settles, the failed node's locks block
    * others and no node can join, so apply your own timeout. The leader calls it, so configure it on every

@@ -3,7 +3,7 @@ import { Agent, request } from 'node:http'
 import { Agent as SecureAgent } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { StoreSetupError } from '@holdfast/store'
-import { checkServerIdentity } from '@holdfast/store/internal'
+import { checkServerIdentity, lookupOf } from '@holdfast/store/internal'
 import { diagnoseDisconnect, gatewayRejection, setupErrorIn } from './errors.ts'
 import type { Settings } from './settings.ts'
 
@@ -34,7 +34,7 @@ export class Gateway {
 
   #newAgent(): Agent {
     const { tls } = this.#settings
-    const options = { keepAlive: true, timeout: IDLE_MS }
+    const options = { keepAlive: true, timeout: IDLE_MS, lookup: lookupOf() }
     // A resumed TLS session would keep using the old certificate.
     const agent = tls ? new SecureAgent({ ...options, maxCachedSessions: 0 }) : new Agent(options)
     const connect = agent.createConnection.bind(agent)

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
 import { text } from 'node:stream/consumers'
-import { checkServerIdentity } from '@holdfast/store/internal'
+import { checkServerIdentity, lookupOf } from '@holdfast/store/internal'
 import { delay } from '@holdfast/transport/timers'
 import { connectionError } from './errors.ts'
 import type { Reply } from './reply.ts'
@@ -20,7 +20,12 @@ const RETRY_AFTER_S_MAX = 60
 export class ApiClient {
   readonly #server: string
   readonly #account: ServiceAccount
-  readonly #agent = new Agent({ keepAlive: true, timeout: IDLE_MS, maxFreeSockets: 1 })
+  readonly #agent = new Agent({
+    keepAlive: true,
+    timeout: IDLE_MS,
+    maxFreeSockets: 1,
+    lookup: lookupOf(),
+  })
 
   constructor({ server, serviceAccountDir }: Settings) {
     this.#server = server

@@ -69,6 +69,7 @@ export interface Relation {
 
 export interface CatalogSnapshot {
   readonly role: string
+  readonly searchPath: string
   readonly database: string
   /** The schema in which a missing table belongs, and the table's quoted name there. */
   readonly home: string | null
@@ -84,6 +85,7 @@ export interface CatalogSnapshot {
 /** Selects a `CatalogSnapshot`. */
 export function snapshotQuery(table: string, schema: string | undefined): Statement {
   return `SELECT to_json(it) FROM (SELECT quote_ident(current_user) AS role, current_database() AS database,
+    current_setting('search_path') AS "searchPath",
     home, format('%I.%I', coalesce(home, 'public'), ${literal(table)}::name) AS "homeName",
     to_regnamespace(quote_ident(home)) IS NOT NULL AS "hasHome",
     pg_is_in_recovery() OR current_setting('transaction_read_only')::bool AS "isReadOnly",
@@ -106,6 +108,16 @@ export function snapshotQuery(table: string, schema: string | undefined): Statem
 export const AS_LOGIN: readonly Statement[] = ['role', 'search_path', 'synchronous_commit'].map(
   (name) => `SET LOCAL ${name} TO DEFAULT`,
 )
+
+/** SQL that repeats on another connection what the hooks of a pool have set. `bare` was taken after `AS_LOGIN`. */
+export function setupOf(look: CatalogSnapshot, bare: CatalogSnapshot): string | undefined {
+  const path = `SELECT set_config('search_path', ${literal(look.searchPath)}, false)`
+  const changes = [
+    look.role !== bare.role && `SET ROLE ${look.role}`,
+    look.searchPath !== bare.searchPath && path,
+  ]
+  return changes.filter(Boolean).join('; ') || undefined
+}
 
 /** Selects a `Row` if the table contains the cluster. */
 export function rowOf(name: string, cluster: string): Statement {

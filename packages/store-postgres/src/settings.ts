@@ -48,6 +48,8 @@ export interface Settings {
   Client?: object | undefined
   /** The client of the last login. It has what `pg.defaults` and a password function have given. */
   lastLogin?: object
+  /** What the driver has found in `.pgpass`, until the server refuses it. It reads that file in libuv's pool. */
+  filePassword?: string | undefined
   /** True when the pool prepares each new connection. */
   hasHooks(): boolean
   /** The options for a new client. Throws `StoreSetupError`. */

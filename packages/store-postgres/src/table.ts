@@ -38,6 +38,8 @@ export interface TableLocation {
   readonly isMarked: boolean
   /** The role that a hook of the pool has set, quoted for SQL. */
   readonly role: string | undefined
+  /** See `setupOf`. */
+  readonly setup: string | undefined
   /** The statements that each transaction begins with. */
   readonly opening: readonly Statement[]
 }
@@ -94,7 +96,8 @@ export class Table {
     refuseAny(tableError(relation, look.role))
     const { database } = look
     const role = opening.length > 0 || look.role === bare.role ? undefined : look.role
-    this.#location ??= { database, schema, name, isMarked, role, opening }
+    const setup = catalog.setupOf(look, bare)
+    this.#location ??= { database, schema, name, isMarked, role, setup, opening }
     this.warnIfOpen(name, relation.openTo)
     return this.#location
   }

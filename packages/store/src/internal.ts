@@ -8,6 +8,7 @@ import { isIPv6 } from 'node:net'
 import tls, { type PeerCertificate } from 'node:tls'
 import { StoreSetupError } from './store.ts'
 
+export { lookupOf } from '@holdfast/transport/internal'
 export { hasRows, type Portable, portable, portableOf, type StoreSpec } from './portable.ts'
 export { sharedTimeouts } from './shared-timeout.ts'
 

@@ -15,8 +15,10 @@ export type StoreSpec =
       readonly asksPassword: boolean
       /** The environment variables of the driver. */
       readonly env: NodeJS.ProcessEnv
-      /** The role to set after the login, quoted for SQL. */
-      readonly role?: string | undefined
+      /** True when the pool prepares each connection. What that does is known after the program's own `check`. */
+      readonly hasHooks?: boolean
+      /** SQL that has the same effect on a connection, as far as it matters to the store. */
+      readonly setup?: string | undefined
     }
 
 /** What a thread needs to open its copy of a store. */

@@ -2,6 +2,7 @@
 /** The package `holdfast` as it is installed: its size, its notice, its links, and that pruning left it whole. */
 import { existsSync, globSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
+import { createNode } from '@holdfast/node'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { addProgramsOfRoot, createEmptyFolder } from '../consumer.ts'
 import { NOTICES } from '../pack/notices.mjs'
@@ -102,6 +103,15 @@ test('the types of each entry are complete', async () => {
 test.each(['import.mjs', 'blocked.mjs'])('%s takes locks', async (file) => {
   expect(await consumer.run(process.execPath, [file])).toBe('done\n')
 })
+
+test.each(['unlimited', '2000000'])(
+  'a program that has removed its installation blocks, under ulimit -v %s',
+  async (limit) => {
+    await using node = await createNode({ name: 'n1', listen: { port: 0 }, quickStart: true })
+    const line = `ulimit -c 0; ulimit -v ${limit}; node removed.mjs ${node.address}`
+    expect(await consumer.shell(line)).toBe('done\n')
+  },
+)
 
 test('embed has its thread', async () => {
   const program = "import('./embedded.mjs').then((it) => it.blockEmbedded(0)).then(console.log)"

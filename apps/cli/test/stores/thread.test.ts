@@ -1,7 +1,7 @@
 // @module-tag extended
 /** The worker thread of `embed`, in real processes and on real stores. */
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { programOf } from './programs.ts'
@@ -108,7 +108,6 @@ needs('initdb')('the thread follows a pool, or leaves the calls to the program',
   const has = (text: string) => expect.stringContaining(text)
   const left = 'left public.holdfast'
   expect(stdout.trim().split('\n'), stderr).toEqual([
-    has('connect listener'),
     left,
     has('a function'),
     left,
@@ -117,6 +116,63 @@ needs('initdb')('the thread follows a pool, or leaves the calls to the program',
     left,
   ])
 })
+
+needs('initdb').each([
+  ["a tracer's listener", '() => undefined', 'public'],
+  ['a hook', `(client) => client.query('SET ROLE owner; SET search_path = "Shop"')`, '"Shop"'],
+])('a replica with %s on its pool blocks, and keeps its lock', async (_, listener, schema) => {
+  const { port, sql } = await startPostgres()
+  sql('CREATE ROLE owner; CREATE SCHEMA "Shop" AUTHORIZATION owner')
+  const { start } = programOf(`${HEAD}
+    const pool = new pg.Pool({ connectionString: '${urlAt(port)}' }).on('connect', ${listener})
+    const onEvent = ({ kind, reason }) => kind === 'no-thread' && console.log(reason)
+    const store = postgres(pool)
+    const cluster = await embed({ store, ...usual, onEvent })
+    const lock = await cluster.lockspace('shop').acquire('order')
+    console.log('has')
+    while (!existsSync('go')) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50)
+    console.log(lock.held, store.place().split('=')[1])
+    process.exit()`)
+  await expectWritesInBlock(start(), sql, schema)
+})
+
+needs('initdb')("a replica logs in again while it has filled libuv's pool", async () => {
+  const { port, sql } = await startPostgres()
+  sql("CREATE ROLE shop LOGIN SUPERUSER PASSWORD 'first'")
+  writeFileSync(sql('SHOW hba_file'), 'host all shop all scram-sha-256\nhost all admin all trust\n')
+  sql('SELECT pg_reload_conf()')
+  const { cwd, start } = programOf(`${HEAD}
+    import { execSync } from 'node:child_process'
+    import { open } from 'node:fs'
+    const store = postgres('postgres://shop@localhost:${port}/postgres')
+    const cluster = await embed({ store, ...usual })
+    const lock = await cluster.lockspace('shop').acquire('order')
+    execSync('mkfifo pipe')
+    for (let thread = 0; thread < 8; thread += 1) open('pipe', 'r', () => undefined)
+    console.log('has')
+    while (!existsSync('go')) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50)
+    console.log(lock.held, store.place().split('=')[1])
+    process.kill(process.pid, 'SIGKILL')`)
+  writeFileSync(join(cwd, 'pgpass'), '*:*:*:shop:first\n', { mode: 0o600 })
+  await expectWritesInBlock(start({ PGPASSFILE: 'pgpass' }), sql, 'public')
+})
+
+/** Ends the connections of a blocked replica, whose node must write its record all the same. */
+async function expectWritesInBlock(replica, sql, schema: string) {
+  await replica.said('has')
+  try {
+    sql(`SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity
+      WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()`)
+    const written = () => sql(`SELECT max(written) FROM ${schema}.holdfast`)
+    const before = written()
+    await expect.poll(written, { interval: 500, timeout: 20_000 }).not.toBe(before)
+  } catch (error) {
+    replica.child.kill('SIGKILL')
+    throw error
+  }
+  writeFileSync(join(dirname(replica.child.spawnargs.at(-1)), 'go'), '')
+  expect((await replica.ended).stdout).toBe(`has\ntrue ${schema}.holdfast\n`)
+}
 
 needs('initdb')('a pool with hooks leaves a proof of death at process.exit()', async () => {
   const { port, sql } = await startPostgres()

@@ -22,7 +22,12 @@ export function publishDeathAtExit(node: DaemonNode, store: Store): void {
     const [proof, spec] = [node.exit(), portableOf(store)?.exitSpec()]
     if (proof === undefined || spec === undefined) return
     const { port1, port2 } = new MessageChannel()
-    startWorker(port2)
+    try {
+      startWorker(port2)
+    } catch {
+      // Without the proof, the other members wait for the lease to expire.
+      return
+    }
     const thread: ToThread = new Rpc(port1)
     caSender((cas) => thread.notify('trustCas', cas))()
     thread.callBlocking(THREAD_START_MS + EXIT_MS, 'publishDeaths', EXIT_MS, spec, proof)

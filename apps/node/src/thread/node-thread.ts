@@ -4,6 +4,7 @@ import { trustCas } from '@holdfast/driver/internal'
 import { publishDeaths } from '@holdfast/store/register'
 import { createDaemonNode } from '../run/create-node.ts'
 import { embedDefaults } from '../run/membership-options.ts'
+import { computeLoginsInThread } from './login-crypto.ts'
 import type { ToProgram } from './protocol.ts'
 import { Rpc } from './rpc.ts'
 import { serveNode } from './serve-node.ts'
@@ -16,6 +17,7 @@ const createNode: typeof createDaemonNode = (options) =>
   createDaemonNode(options, { ...embedDefaults(options), isThreaded: true })
 
 forwardWarnings(program)
+computeLoginsInThread()
 program.serve({
   trustCas,
   start: (request) => serveNode(program, createNode, request),

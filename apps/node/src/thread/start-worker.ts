@@ -1,5 +1,5 @@
 import { isMainThread, type MessagePort, Worker } from 'node:worker_threads'
-import { threadFlags } from '@holdfast/client/internal'
+import { roomForThread, threadFlags } from '@holdfast/client/internal'
 import { threadCode } from './thread-code.ts'
 
 export interface WorkerData {
@@ -13,6 +13,7 @@ export interface WorkerData {
  * spends twice as long on scavenges.
  */
 const YOUNG_MIB = 24
+const CODE_MIB = 32
 
 /** Starts the node's thread. Throws where that is impossible, as under `--permission` without `--allow-worker`. */
 export function startWorker(port: MessagePort): Worker {
@@ -27,7 +28,7 @@ export function startWorker(port: MessagePort): Worker {
     workerData: { port, holdfastKeepsDescriptors: isMainThread } satisfies WorkerData,
     trackUnmanagedFds: false,
     transferList: [port],
-    resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MIB },
+    resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MIB, ...roomForThread(CODE_MIB) },
     ...threadFlags(process),
   })
 }

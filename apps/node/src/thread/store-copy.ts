@@ -14,6 +14,8 @@ const BLOCKED_MS = 25
 export class StoreCopy {
   /** Why the copy cannot serve, from now on. */
   obstacle: string | undefined
+  /** As in `StoreSpec`. */
+  hasHooks = false
   readonly #program: ToProgram
   readonly #poolOptions: Record<string, unknown> = {}
   /** Set until the program has answered, so that a blocked program delays only one call. */
@@ -40,6 +42,11 @@ export class StoreCopy {
     await this.#refreshing
   }
 
+  /** Like `refresh`, but waits for a blocked program. */
+  async awaitSpec(): Promise<void> {
+    await this.#fetchSpec()
+  }
+
   async #fetchSpec(): Promise<StoreSpec | undefined> {
     const spec = await this.#program.call('storeSpec').catch(obstacleOf)
     this.#refreshing = undefined
@@ -50,7 +57,8 @@ export class StoreCopy {
     if (spec.kind !== 'postgres') return spec
     for (const key of Object.keys(this.#poolOptions)) delete this.#poolOptions[key]
     const password = (parameters: object): Promise<unknown> => this.#password(parameters)
-    Object.assign(this.#poolOptions, withBuffers(spec.options), spec.asksPassword && { password })
+    Object.assign(this.#poolOptions, poolOptionsOf(spec), spec.asksPassword && { password })
+    this.hasHooks = spec.hasHooks === true
     Object.assign(process.env, spec.env)
     return spec
   }
@@ -74,12 +82,14 @@ export class StoreCopy {
 
 /** Opens a copy that never calls the program. */
 export async function openForExit(spec: StoreSpec): Promise<Store> {
-  const { options, role, env } = spec.kind === 'postgres' ? spec : {}
-  const onConnect = (client: { query(sql: string): unknown }): unknown =>
-    client.query(`SET ROLE ${role}`)
-  Object.assign(process.env, env)
-  const poolOptions = { ...withBuffers(options), ...(role && { onConnect }) }
-  return withoutWarnings(await loadAdapter(spec, poolOptions))
+  const isPostgres = spec.kind === 'postgres'
+  if (isPostgres) Object.assign(process.env, spec.env)
+  return withoutWarnings(await loadAdapter(spec, isPostgres ? poolOptionsOf(spec) : {}))
+}
+
+function poolOptionsOf({ options, setup }: Extract<StoreSpec, { kind: 'postgres' }>): object {
+  const onConnect = (client: { query(sql: string): unknown }): unknown => client.query(setup ?? '')
+  return { ...withBuffers(options), ...(setup && { onConnect }) }
 }
 
 /** The message of a failed clone quotes the program's source, which may contain a secret. */

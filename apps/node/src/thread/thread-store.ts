@@ -3,6 +3,7 @@
  * the program blocks. Where a copy cannot serve, they go to the program's store.
  */
 import type { Store } from '@holdfast/store'
+import { untilAbort } from '../host/until-abort.ts'
 import { messageOf } from '../options/errors.ts'
 import type { StoreOutline, ToProgram } from './protocol.ts'
 import { createProxyStore, type StoreCalls } from './proxy-store.ts'
@@ -52,6 +53,18 @@ export async function createThreadStore(
     hasOwnPassed = true
   }
 
+  /**
+   * A thread cannot run the hooks of a pool. So the program's store finds the table first, and the copy repeats the role
+   * and the search path that it has seen. Before that the copy must not connect, or it might create another table.
+   */
+  const checkWithHooks = async (store: Store, ...args: [string, AbortSignal]): Promise<void> => {
+    await proxy.check(...args)
+    await untilAbort(copy.awaitSpec(), args[1])
+    await checkOwn(store, ...args)
+    if (own !== undefined && own.place?.() !== proxy.place())
+      useProxy("without the pool's hooks it finds another table")
+  }
+
   return {
     description,
     defaultOutageMs,
@@ -60,7 +73,9 @@ export async function createThreadStore(
     needsProgram: () => own === undefined || copy.obstacle !== undefined,
     async check(cluster, signal) {
       const store = await current(cluster, signal)
-      await (store === proxy ? proxy.check(cluster, signal) : checkOwn(store, cluster, signal))
+      if (store !== own) await proxy.check(cluster, signal)
+      else if (copy.hasHooks && !hasOwnPassed) await checkWithHooks(own, cluster, signal)
+      else await checkOwn(own, cluster, signal)
     },
     read: async (cluster, signal) => (await current(cluster, signal)).read(cluster, signal),
     swap: async (cluster, expected, next, signal) =>

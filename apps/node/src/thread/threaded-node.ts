@@ -7,7 +7,7 @@ import type { NodeName } from '@holdfast/primitives'
 import { option, plainOptions } from '@holdfast/primitives/internal'
 import { clientLimits, type NodeStatus, type SessionPort } from '@holdfast/session/internal'
 import { portableOf } from '@holdfast/store/internal'
-import { setImmediate } from '@holdfast/transport/timers'
+import { delay, setImmediate } from '@holdfast/transport/timers'
 import { atExit } from '../host/process-exit.ts'
 import { untilAbort } from '../host/until-abort.ts'
 import { messageOf, NodeError } from '../options/errors.ts'
@@ -26,6 +26,9 @@ import { startWorker } from './start-worker.ts'
 
 type Options = NodeOptions | StoreNodeOptions
 
+const RETRIES_MAX = 20
+const RETRY_MS = 500
+
 /**
  * Starts a node in a worker thread. Resolves with the reason if no thread can serve; no node has run then.
  * Rejects as `createNode` does.
@@ -39,7 +42,7 @@ export async function startThreadedNode(typed: Options): Promise<LocalNode | str
   const ofStore = store === undefined ? [] : [check, read, swap, close]
   if (![...ofStore, ...callbacks].every(option.callback) || !isCloneable(options))
     return 'its options cannot be sent to a thread'
-  const loaded = await loadThread().catch(messageOf)
+  const loaded = await loadWithRetries().catch(messageOf)
   if (typeof loaded === 'string') return `no thread can start (${loaded})`
   const node = new ThreadedNode(loaded.worker, loaded.thread, given)
   await node.start()
@@ -52,6 +55,18 @@ function isCloneable(value: unknown): boolean {
     return true
   } catch {
     return false
+  }
+}
+
+/** A running node cannot change its thread, so the start waits a while for a free descriptor or thread. */
+async function loadWithRetries(): ReturnType<typeof loadThread> {
+  for (let retries = 0; ; retries += 1) {
+    try {
+      return await loadThread()
+    } catch (error) {
+      if (Object(error).code !== 'ERR_WORKER_INIT_FAILED' || retries === RETRIES_MAX) throw error
+    }
+    await delay(RETRY_MS)
   }
 }
 

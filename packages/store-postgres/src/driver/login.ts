@@ -2,8 +2,9 @@
 import { Socket } from 'node:net'
 import { connect as connectSecurely } from 'node:tls'
 import { StoreSetupError } from '@holdfast/store'
+import { lookupOf } from '@holdfast/store/internal'
 import type { Client } from 'pg'
-import { refuse } from '../errors.ts'
+import { codeOf, refuse } from '../errors.ts'
 import type { Settings } from '../settings.ts'
 
 /** Each PostgreSQL and each pooler answers this request for TLS with one byte, before any login. */
@@ -45,7 +46,7 @@ async function borrowClass({ pool }: Settings): Promise<object> {
 function construct(Class: typeof Client, { pool, config }: Settings): Link | undefined {
   let socket: Socket | undefined
   const stream = (given: object = {}): Socket => {
-    socket = pool?.options.stream?.(given) ?? new Socket()
+    socket = pool?.options.stream?.(given) ?? newSocket()
     return socket
   }
   const options = { ...config(), stream }
@@ -56,6 +57,17 @@ function construct(Class: typeof Client, { pool, config }: Settings): Link | und
     const { message } = cause as Error
     throw new StoreSetupError(`the driver refuses the settings (${message}): fix them`, { cause })
   }
+}
+
+/** The driver connects with a port and a host, and so has no place for a `lookup`. */
+function newSocket(): Socket {
+  const socket = new Socket()
+  const direct = socket.connect.bind(socket)
+  const connect = (port: number | string, host?: string): Socket =>
+    host === undefined
+      ? direct(String(port))
+      : direct({ port: Number(port), host, lookup: lookupOf() })
+  return Object.assign(socket, { connect })
 }
 
 /** Connects a fresh socket, and resolves when the server responds or refuses. Starts no session. */
@@ -75,6 +87,8 @@ export function probeServer(socket: Socket, { endpoint }: Settings): Promise<unk
 }
 
 export async function logIn({ client, socket }: Link, settings: Settings): Promise<void> {
+  const usesFile = client.password === null
+  if (usesFile) Object.assign(client, { password: settings.filePassword ?? null })
   await new Promise((resolve, reject) => {
     // This listener runs before the driver's, so a refused server gets no password.
     socket.once('data', (bytes: Buffer) => {
@@ -84,7 +98,12 @@ export async function logIn({ client, socket }: Link, settings: Settings): Promi
       socket.destroy()
     })
     client.connect().then(resolve, reject)
+  }).catch((error: unknown) => {
+    // The server refuses the password, so the file may have a newer one.
+    if (codeOf(error).startsWith('28')) settings.filePassword = undefined
+    throw error
   })
+  if (usesFile) settings.filePassword = client.password
   settings.lastLogin = client
   await runHooks(client, settings).catch((cause: unknown) => {
     // These SQLSTATE classes indicate an outage.

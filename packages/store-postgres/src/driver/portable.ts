@@ -1,6 +1,7 @@
 /** The settings with which a worker thread connects as this store would. */
 import type { Portable, StoreSpec } from '@holdfast/store/internal'
 import type { PostgresPool, Settings } from '../settings.ts'
+import type { TableLocation } from '../table.ts'
 
 /** With one of these, a copy of the driver would log in elsewhere or less safely. */
 const DEFAULTS = {
@@ -16,7 +17,7 @@ export function portableSettings(
   database: PostgresPool | string,
   settings: Settings,
   table: string,
-  locate: () => { readonly name: string; readonly role: string | undefined } | undefined,
+  locate: () => TableLocation | undefined,
 ): Portable {
   const given = Object(
     typeof database === 'string' ? { connectionString: database } : database.options,
@@ -26,9 +27,10 @@ export function portableSettings(
     password: (parameters) => given.password.call(parameters, parameters),
     async spec() {
       if (await hasOwnDefaults()) return 'the program has changed pg.defaults'
-      if (settings.hasHooks() || given.stream)
-        return 'the pool has a connect listener, as tracers add one, or onConnect, verify, Client or stream: if Holdfast needs none of them, give postgres() the URL instead'
-      return specOf(table, given, given.password)
+      if (given.Client || given.stream)
+        return 'the pool has its own Client or stream: if Holdfast needs neither, give postgres() the URL instead'
+      const hooks = { hasHooks: settings.hasHooks(), setup: locate()?.setup }
+      return { ...specOf(table, given, given.password), ...hooks }
     },
     // Hooks run after the login. What matters of them is the table and the role that they have led to.
     exitSpec() {
@@ -42,7 +44,7 @@ export function portableSettings(
       for (const key of ['host', 'port', 'database', 'user', 'password'])
         if (/string|number/.test(typeof login[key]))
           spec.env[`PG${key.toUpperCase()}`] = String(login[key])
-      return { ...spec, role: place.role }
+      return { ...spec, setup: place.role && `SET ROLE ${place.role}` }
     },
   }
 }

@@ -98,7 +98,7 @@ export const matrix: Readonly<Record<string, Allowance>> = {
   },
   'packages/store': {
     workspace: ['membership', 'transport'],
-    subpathsOnly: { transport: ['internal/processes'] },
+    subpathsOnly: { transport: ['internal', 'internal/processes'] },
     registry: [],
     peers: { vitest: 'conformance' },
   },

@@ -15,12 +15,12 @@ import { isAlone } from '../model/engine-view.ts'
 import type { SessionNumber } from '../model/inputs.ts'
 import type { NodeMachineOptions } from '../model/options.ts'
 import type { Reservations } from '../reservations/reservations.ts'
+import type { ExtensionNote } from '../routes/extension-note.ts'
 import { MOVE_MS_MAX } from '../routes/move-timeout.ts'
 import type { Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
 import type { SessionManager } from '../sessions/session-manager.ts'
 import type { SavedLocks, SavedProgram } from './carried-state.ts'
-import type { ExtensionNote } from './extension-note.ts'
 import { type Saved, type SavedRecord, UNKNOWN } from './saved-record.ts'
 
 /** A restart file that is newer than the record's save by more than this belongs to a different save. */

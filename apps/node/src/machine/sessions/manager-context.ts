@@ -7,7 +7,7 @@ import type { SessionCall, SessionEvent } from '@holdfast/session'
 import type { SessionNumber } from '../model/inputs.ts'
 import type { HostLimits, NodeLimits } from '../model/options.ts'
 import type { Outbox } from '../peers/outbox.ts'
-import type { ExtensionNote } from '../restart/extension-note.ts'
+import type { ExtensionNote } from '../routes/extension-note.ts'
 import type { Extension, Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
 

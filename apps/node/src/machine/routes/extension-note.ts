@@ -7,22 +7,29 @@
  */
 import type { Membership } from '@holdfast/membership'
 import type { Instant } from '@holdfast/primitives'
-import type { SessionRegistry } from '../routes/session-registry.ts'
-import type { SavedRecord } from './saved-record.ts'
+import type { SessionRegistry } from './session-registry.ts'
+
+/** The part of a voter's record that has the note. */
+interface NotedRecord {
+  /** Absent on a node without a disk. */
+  readonly membership: unknown
+  readonly hasNote: boolean
+  setNote(hasNote: boolean): void
+}
 
 /** Published in place of `NO_EXTENSIONS`, so that the next view has no note. */
 const EXTENSIONS = 'extensions'
 
 export class ExtensionNote {
   readonly #membership: Membership
-  readonly #record: SavedRecord
+  readonly #record: NotedRecord
   /** True until a write without the note has ended. */
   #mayBeOnDisk: boolean
   #isErasing = false
   /** The note then returns only with a clean shutdown, so it costs each incarnation at most two writes. */
   #wasNeeded = false
 
-  constructor(membership: Membership, record: SavedRecord) {
+  constructor(membership: Membership, record: NotedRecord) {
     this.#membership = membership
     this.#record = record
     this.#mayBeOnDisk = record.hasNote

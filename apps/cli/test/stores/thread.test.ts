@@ -125,7 +125,7 @@ needs('initdb').each([
   sql('CREATE ROLE owner; CREATE SCHEMA "Shop" AUTHORIZATION owner')
   const { start } = programOf(`${HEAD}
     const pool = new pg.Pool({ connectionString: '${urlAt(port)}' }).on('connect', ${listener})
-    const onEvent = ({ kind, reason }) => kind === 'no-thread' && console.log(reason)
+    const onEvent = ({ kind }) => kind === 'no-thread' && console.log(kind)
     const store = postgres(pool)
     const cluster = await embed({ store, ...usual, onEvent })
     const lock = await cluster.lockspace('shop').acquire('order')

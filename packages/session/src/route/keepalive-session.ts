@@ -72,6 +72,8 @@ export class KeepaliveSession implements Machine<KeepaliveInput, KeepaliveOutput
   #pingedAt: Instant
   /** That of the last status query. A node of 0.5.0 names none, which counts as 0. */
   #epoch: number | undefined
+  /** Each query needs its own number, above those of the program's calls, which a failover repeats. */
+  #lastQuery = 2 ** 52
   #isOver = false
 
   constructor(options: KeepaliveOptions, now: Instant) {
@@ -177,7 +179,8 @@ export class KeepaliveSession implements Machine<KeepaliveInput, KeepaliveOutput
     if (authorityMs === 0) this.#epoch = undefined
     else if (epoch !== this.#epoch && (!this.isTaken || this.#failover.isServing)) {
       this.#epoch = epoch
-      this.#failover.conn.send({ kind: 'query', what: 'status', call: STAND_IN_CALL })
+      this.#lastQuery += 1
+      this.#failover.conn.send({ kind: 'query', what: 'status', call: this.#lastQuery })
     }
   }
 

@@ -199,7 +199,8 @@ export class NodeParts {
       routes: this.routes,
       membership: this.membership,
       mayMove: (now) => this.shutdown.mayMove(now),
-      awaitsSessions: () => this.restart.restoring.awaited.size > 0,
+      awaitsSessions: () =>
+        this.restart.restoring.awaited.size > 0 && !this.shutdown.times.isDrainTimeOver,
       onServing: (id) => this.restart.restoring.awaited.delete(id),
       onGivenUp: (id) => this.restart.list.remove(id),
       isSaving: () => this.restart.saving.phase === 'writing',

@@ -1,7 +1,8 @@
 /** Locks survive the restart of a single-node cluster. The names K1 to K6 are those of `restart/saved-record.ts`. */
 import { TIMING_DEFAULT } from '@holdfast/membership'
 import type { Recovery } from '@holdfast/recovery'
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { ShutdownDeadlines } from '../../src/machine/shutdown/shutdown-deadlines.ts'
 import { MachineCluster, type StartOptions } from './cluster.ts'
 import { Program } from './program.ts'
 
@@ -470,4 +471,20 @@ test('the node lists no session while another node knocks', () => {
     cluster.run(1_000)
   }
   expect([save(holder), hasSaved(cluster)]).toEqual(['refused', false])
+})
+
+test('a node whose drain period has ended in its recovery sends new sessions away', () => {
+  const { cluster, holder } = withTimeout()
+  holder.isFrozen = true
+  startAgain(cluster)
+  // Stands for a node that has no lease during that period.
+  const prolong = vi.spyOn(ShutdownDeadlines.prototype, 'prolong').mockReturnValue(false)
+  onTestFinished(() => prolong.mockRestore())
+  cluster.run(4_000)
+  cluster.give('n1', { kind: 'leave' })
+  cluster.run(2_000)
+  const session = cluster.session('n1')
+  cluster.run(50)
+  expect(cluster.kindsHeard('n1', session)).toContain('leaving')
+  expect(hasSaved(cluster)).toBe(true)
 })

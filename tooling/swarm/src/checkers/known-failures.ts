@@ -11,8 +11,6 @@ export const KNOWN_FAILURES = {
     'A program that works in synchronous steps, with a few ms between them, can lose its locks, above all in a failover.',
   'lock-lost-in-block':
     'A program can lose its locks if its connections break while it blocks its event loop.',
-  'call-fails-in-lone-stop':
-    'A single node that is stopped while it recovers from its last start lets the sessions without a lock expire.',
 } as const
 
 export type KnownFailure = keyof typeof KNOWN_FAILURES

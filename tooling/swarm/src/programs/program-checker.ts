@@ -207,20 +207,13 @@ export class ProgramChecker {
       kind: isLoss ? 'lost-lock' : 'failed-call',
       checker: 'programs',
       sentence,
-      known: isLoss ? this.#knownCause(program, since) : this.#knownCauseOfCall(error),
+      known: isLoss ? this.#knownCause(program, since) : undefined,
     })
   }
 
   #knownCause(program: string, since: number): KnownFailure | undefined {
     if (this.faults.hadSteps(program, since)) return 'lock-lost-in-steps'
     return this.faults.hadCutInBlock(program, since) ? 'lock-lost-in-block' : undefined
-  }
-
-  #knownCauseOfCall(error: unknown): KnownFailure | undefined {
-    if (!SessionClosedError.is(error) || error.reason !== 'connection-lost') return undefined
-    const [node, other] = this.#world.nodes
-    const isLeaving = node?.machine?.status(node.localNow()).state === 'leaving'
-    return isLeaving && other === undefined ? 'call-fails-in-lone-stop' : undefined
   }
 
   #exceeds({ program, host }: Process, timeoutMs: number, since = this.now): boolean {

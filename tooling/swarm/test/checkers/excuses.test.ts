@@ -76,7 +76,6 @@ function after(history: History, { sessionTimeoutMs = 0, host = '' } = {}) {
     report: (finding) => findings.push(finding),
     ...{ simulation, faultLog, counts: createCounts(), isExempt: createExemptions() },
     options: { timing, nodeLimits: { sessionLeaseMs: 10_000 } },
-    nodes: [],
     newestView: () => ({ timing, lastId: 3 }),
   })
   const node = host === '' ? undefined : { name: host, state: 'running' }

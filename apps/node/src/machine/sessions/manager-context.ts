@@ -35,7 +35,7 @@ export interface SessionManagerContext {
   mayMove(now: Instant): boolean
   /**
    * True while a saved session of the previous incarnation has not returned. It has no other node, so it must
-   * be accepted even during shutdown.
+   * be accepted even during shutdown. But not after the drain period: nothing is saved then, and its lease would run out.
    */
   awaitsSessions(): boolean
   onServing(id: string): void

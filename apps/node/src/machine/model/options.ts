@@ -39,7 +39,7 @@ export interface HostLimits extends Pick<EngineLimits, 'locksInMemory'> {
 }
 
 /** What only simulations set, because their clusters bootstrap sooner than real ones. */
-export interface SimulatedLimits {
+interface SimulatedLimits {
   /** How long a restarted single node waits for its saved sessions. With 0 it saves none. Default 10,000. */
   readonly restartMs?: Millis
 }

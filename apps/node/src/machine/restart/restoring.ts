@@ -175,11 +175,12 @@ export class Restoring {
     record.carried.dropAll()
   }
 
+  /** A route that polls is not awaited, even with its ledger: its poll waits for the end of this wait. */
   #mayReclaim(): boolean {
     const { table } = this.#node.routes
     return this.#withPersistentLocks
       .keys()
-      .some((id) => this.awaited.has(id) && !table.ofId(id).every(cannotReclaim))
+      .some((id) => this.awaited.has(id) && table.ofId(id).some((one) => !one.hasStartedPoll))
   }
 
   /** How much longer a lease from the previous incarnation may be valid. */

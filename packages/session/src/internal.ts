@@ -15,7 +15,7 @@ export type {
   LockListener,
   Opened,
   RecoveryEvent,
-  StandInNews,
+  LeaseNews,
 } from './contract/session-types.ts'
 export { VERSION as WIRE_VERSION } from './frames/wire-version.ts'
 export { toEnd } from './ledger/completions.ts'
@@ -26,7 +26,6 @@ export {
   type MirrorRecord,
 } from './ledger/mirror.ts'
 export type { MirroredLock } from './ledger/session-lock.ts'
-export { isForStandIn, StandIn, type StandInLimits } from './machine/keepalive.ts'
 export { KeptUses } from './machine/kept-uses.ts'
 export type {
   RoutedInput,
@@ -51,6 +50,7 @@ export type {
   AwaitedSessions,
   GrantTerms,
   Impairment,
+  LinkTarget,
   LockCall,
   LockCounts,
   LockFilter,
@@ -80,22 +80,18 @@ export type {
 export { refusalOf } from './model/messages.ts'
 export {
   ADMIN_PREFIX,
-  firstSecretIn,
   isAdminHandshake,
   MEMBER_PROGRAM,
   offerIn,
-  secretOfBranch,
   textOfOffer,
 } from './model/offer.ts'
-export type { BranchTarget } from './program/branches.ts'
-export { leaveRefusal } from './program/leave-refusal.ts'
-export type { Member } from './program/member.ts'
 export { ProgramMachine, type ProgramOutput } from './program/program-machine.ts'
 export {
   type KeepaliveInput,
   type KeepaliveOutput,
   KeepaliveSession,
-} from './route/keepalive-session.ts'
-export type { RouteState, SharedMemory } from './route/shared-session.ts'
-export type { Connection, ConnectionInput, ConnectionOutput } from './route/types.ts'
-export { STAND_IN_CALL } from './route/types.ts'
+} from './failover/keepalive-session.ts'
+export { slackUntil } from './failover/session-lease.ts'
+export type { RouteState, SharedMemory } from './failover/shared-session.ts'
+export type { ConnectionInput, ConnectionOutput } from './failover/types.ts'
+export { KEEPALIVE_CALL } from './failover/types.ts'

@@ -1,7 +1,7 @@
 /** Drives a `FailoverManager` without a session machine, so that a test makes each call and ping itself. */
 import { withoutNoted } from '../src/ledger/completions.ts'
-import { FailoverManager } from '../src/route/failover.ts'
-import { OWN_CALL } from '../src/route/types.ts'
+import { FailoverManager } from '../src/failover/failover.ts'
+import { OWN_CALL } from '../src/failover/types.ts'
 
 export function createLastingSession(options) {
   return new FailoverDriver(options)

@@ -1,4 +1,4 @@
-/** The rules of `docs/moves.md` that the client keeps. */
+/** The rules of `docs/failover.md` that the client keeps. */
 import { describe, expect, test } from 'vitest'
 import { AUTHORITY_MS, LastingBench } from './lasting-bench.ts'
 
@@ -63,7 +63,7 @@ describe('the session looks for another node', () => {
   })
 
   test('not at a node that has not attached the session', () => {
-    const session = holding({ canMove: false })
+    const session = holding({ canFailOver: false })
     session.event(1, LEAVING)
     session.cut(1)
     expect(session.take()).toEqual(['tell leaving', 'ended'])

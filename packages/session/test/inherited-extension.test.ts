@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { SessionLease } from '../src/route/session-lease.ts'
+import { SessionLease } from '../src/failover/session-lease.ts'
 
 function renew(lease, at, more) {
   lease.begin(10_000, at)

@@ -12,7 +12,7 @@ export class LastingBench {
   #numbers = 0
   #terms
 
-  constructor({ canMove = true, saves = false, hasOthers = false, ...terms } = {}) {
+  constructor({ canFailOver = true, saves = false, hasOthers = false, ...terms } = {}) {
     this.#terms = { outliveMs: 10_000, ...terms }
     this.facts = { saves, hasOthers }
     const first = { connection: 1, ...this.#terms }
@@ -23,7 +23,7 @@ export class LastingBench {
     })
     this.call({ kind: 'introduce', name: 'test' })
     this.#open(1)
-    if (canMove) this.event(1, { kind: 'attached', id: 'id', ...this.facts })
+    if (canFailOver) this.event(1, { kind: 'attached', id: 'id', ...this.facts })
     this.ping()
     this.pong(1)
     this.take()

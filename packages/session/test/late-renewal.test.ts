@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { StandIn } from '../src/machine/keepalive.ts'
-import { SessionLease } from '../src/route/session-lease.ts'
-import { STAND_IN_CALL } from '../src/route/types.ts'
+import { SessionLease } from '../src/failover/session-lease.ts'
+import { KEEPALIVE_CALL } from '../src/failover/types.ts'
 
 // The survivor of two nodes on a store cannot renew its lease until it has evicted the other.
 test.each([1_700, 1_950, 2_100, 2_200])(
@@ -32,7 +32,7 @@ test.each([1_700, 1_950, 2_100, 2_200])(
       const authorityMs = now < renewedAt ? 2_400 - now : 2_400
       // A thread sets its timer before the pong arrives.
       now += standIn.pauseMs
-      const update = standIn.answer({ kind: 'pong', call: STAND_IN_CALL, authorityMs })
+      const update = standIn.answer({ kind: 'pong', call: KEEPALIVE_CALL, authorityMs })
       standIn.heardNews(update)
       lease.applyUpdate(update)
     }

@@ -38,7 +38,7 @@ describe.each([
   })
 
   test('is sent at once by a session that cannot move', () => {
-    const { session, lock } = converting('PR', { canMove: false })
+    const { session, lock } = converting('PR', { canFailOver: false })
     session.call({ ...second, lock })
     expect(session.take()).toEqual([`1 ${second.kind}`])
   })

@@ -1,5 +1,5 @@
 import type { SessionInput, SessionOutput } from '../src/contract/inputs-outputs.ts'
-import type { CompletionEvent, StandInNews } from '../src/contract/session-types.ts'
+import type { CompletionEvent, LeaseNews } from '../src/contract/session-types.ts'
 import type { SessionMachine, SessionMachineOptions } from '../src/machine/machine-interface.ts'
 import { createSessionMachine } from '../src/machine/session-machine.ts'
 import { CLIENT_LIMITS } from '../src/model/limits.ts'
@@ -22,7 +22,7 @@ export interface Bench {
   grant(call: LockCall, now: number): readonly SessionOutput[]
   tick(now: number): readonly SessionOutput[]
   /** Tells what the keepalive thread did. */
-  heard(news: StandInNews): void
+  heard(news: LeaseNews): void
   disconnect(now: number): readonly SessionOutput[]
   put(call: LockCall | PlainCall): readonly SessionOutput[]
   /** Makes a call on a lock, ends it, and gives what came out at the end. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { StandIn } from '../src/internal.ts'
-import { SessionLease } from '../src/route/session-lease.ts'
+import { SessionLease } from '../src/failover/session-lease.ts'
 import { LastingBench } from './lasting-bench.ts'
 import { bench, opened } from './session-bench.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { NodeConnection } from '../src/route/node-connection.ts'
-import { SessionTimeout } from '../src/route/session-timeout.ts'
+import { NodeConnection } from '../src/failover/node-connection.ts'
+import { SessionTimeout } from '../src/failover/session-timeout.ts'
 
 /** The first ping at the next node, for a holder that got its last offer at 0. */
 function pingAt(now: number) {

@@ -1,5 +1,5 @@
 /*
- * The session timeout: rules T1 to T7 of `packages/session/docs/moves.md`, on top of its rules 1 to 6.
+ * The session timeout: rules T1 to T7 of `packages/session/docs/failover.md`, on top of its rules 1 to 6.
  * `src/session-timeout.ts` declares the bounds, rules and goals.
  *
  * There is no clock. A timer may fire at any moment, and ends exactly those leases that it is sure to outlast. The

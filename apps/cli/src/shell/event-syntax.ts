@@ -37,8 +37,8 @@ function side<Value, Seen>(
 
 const modeWord = { word: 'mode', kind: modeKind }
 
-/** The directory is only for the client library. */
-const report: EventFields<Omit<FieldsOf<'report'>, 'directory' | 'reserves'>> = {
+/** The targets of links are only for the client library. */
+const report: EventFields<Omit<FieldsOf<'report'>, 'linkTargets' | 'directory' | 'reserves'>> = {
   status: {
     sides: [
       side(textWord('node', 'the node that answered'), ({ node }: NodeStatus) => node),

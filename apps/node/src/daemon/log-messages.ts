@@ -36,9 +36,6 @@ const asUser = ({
 const nameOf = ({ session, id }: { readonly session: string; readonly id?: string }): string =>
   id === undefined ? session : `${id.slice(0, 8)} (${session})`
 
-const kindOf = ({ isBranch }: { readonly isBranch?: true }): string =>
-  isBranch ? 'a branch of session' : 'session'
-
 const endings: Readonly<Record<string, string>> = {
   asked: 'the client closed it',
   gone: 'its connection ended',
@@ -150,11 +147,11 @@ const templates: TemplatesByKind = {
   ),
   'session-opened': info(
     (event) =>
-      `${event.isMoving ? 'takes over' : 'opens'} ${kindOf(event)} ${nameOf(event)} for ${event.client}${at(event.from)}${asUser(event)}`,
+      `${event.isMoving ? 'takes over' : 'opens'} session ${nameOf(event)} for ${event.client}${at(event.from)}${asUser(event)}`,
   ),
   'session-ended': info((event) => {
     const { client, forMs, reason, detail } = event
-    const session = `${kindOf(event)} ${nameOf(event)} of ${client} after ${seconds(forMs)}`
+    const session = `session ${nameOf(event)} of ${client} after ${seconds(forMs)}`
     if (reason === 'continued') return `hands on ${session}: it has moved to another connection`
     return `ends ${session}: ${endings[reason] ?? reason}${detail === undefined ? '' : `, ${detail}`}`
   }),

@@ -42,6 +42,8 @@ export interface GatewayOptions {
 
 /** How long the client may take to close a channel after the end of its session, in ms. */
 const CLOSING_MS = 1_000
+/** The same after the end of a link, whose channel the next route may use. */
+const REOPENING_MS = 10_000
 
 const PROCESSES: ProcessTable = {
   isPidFree,
@@ -64,8 +66,7 @@ export function createGateway(options: GatewayOptions): Gateway {
         options.onTurnedAway(channel.remote.node, reason)
         return
       }
-      const own = { ...options, ...options.forUser?.(channel) }
-      const client: ClientChannel = new ClientChannel(channel, own, {
+      const client: ClientChannel = new ClientChannel(channel, options, {
         onSent: () => unread.note(client, open.size),
         onRenewal: (secret) => unread.onRenewal(secret),
         onEnd() {
@@ -90,12 +91,16 @@ class ClientChannel implements Reader {
   secret: string | undefined
   readonly #channel: Pausable
   readonly #client: string
-  readonly #options: GatewayOptions
-  readonly #session: number
+  readonly #shared: GatewayOptions
+  readonly #socket: Channel
+  /** These four are of the node's present session on this channel. */
+  #options: GatewayOptions
+  #session = 0
+  #watch: SessionWatch | undefined
+  #isLink = false
   readonly #writer: ReturnType<typeof createEventWriter>
   readonly #reader: ReturnType<typeof createCallReader>
   readonly #gateway: GatewayCallbacks
-  readonly #watch: SessionWatch
   readonly #reportEnd: ReportEnd
   readonly #flushScheduler = new FlushScheduler(() => this.#flush())
   #events: SessionEvent[] = []
@@ -107,26 +112,46 @@ class ClientChannel implements Reader {
   readonly #pausedFor = { calls: false, answers: false }
 
   constructor(channel: Channel, options: GatewayOptions, gateway: GatewayCallbacks) {
-    const { dispatcher, frameBytesMax } = options
+    const { frameBytesMax } = options
     this.#channel = pausable(channel, () => this.turnAway('the client sends calls too fast'))
     this.#client = channel.remote.node
+    this.#shared = options
     this.#options = options
+    this.#socket = channel
     this.#gateway = gateway
-    this.#watch = new SessionWatch(channel, options.onSession)
     this.#reportEnd = watchProcess(this.#client, PROCESSES)
     const wire = { frameBytesMax, peer: this.#peer }
     this.#writer = createEventWriter(wire)
     this.#reader = createCallReader(wire)
+    this.#open()
+  }
+
+  #open(): void {
+    const channel = this.#socket
     const { remote, from } = channel
+    this.#options = { ...this.#shared, ...this.#shared.forUser?.(channel) }
+    const watch = new SessionWatch(channel, this.#options.onSession)
     const ofMember = remote.node === MEMBER_PROGRAM && { ofMember: remote.incarnation }
     const program = { label: remote.node, ...(from === undefined ? {} : { from }), ...ofMember }
     const onEvents = (events: readonly SessionEvent[]): void => {
-      for (const event of events) this.#send(event)
+      for (const event of watch === this.#watch ? events : []) this.#send(event)
     }
-    this.#session = dispatcher.open(program, onEvents, {
+    this.#watch = watch
+    this.#session = this.#options.dispatcher.open(program, onEvents, {
       pause: () => this.#setPaused('calls', true),
       resume: () => this.#setPaused('calls', false),
     })
+  }
+
+  /** To the node the connection ends, and another begins. The client saves a dial. */
+  #reopen(): void {
+    this.#options.dispatcher.gone(this.#session, false)
+    this.#watch?.onEnd('continued')
+    this.#isLink = false
+    this.#unansweredCalls = 0
+    this.#setPaused('calls', false)
+    this.#send({ kind: 'reopened' })
+    this.#open()
   }
 
   /**
@@ -177,12 +202,9 @@ class ClientChannel implements Reader {
   #onCall(call: SessionCall): void {
     const { dispatcher } = this.#options
     const { sessionCallsMax } = this.#options.limits
-    this.#watch.onCall(call)
+    this.#watch?.onCall(call)
     if (uncounted.has(call.kind)) {
-      if (call.kind === 'ticket') this.secret = offerIn(call.ticket)?.secret
-      else if (call.kind === 'attach') this.secret = call.secret
-      else if (call.kind === 'ping' && call.renews) this.#gateway.onRenewal(call.renews.secret)
-      dispatcher.call(this.#session, call, this.#send)
+      this.#onOwnCall(call)
       return
     }
     this.#unansweredCalls += 1
@@ -194,16 +216,30 @@ class ClientChannel implements Reader {
     this.#send(refusalOf(call, reason))
   }
 
+  #onOwnCall(call: SessionCall): void {
+    this.#isLink ||= call.kind === 'link'
+    if (call.kind === 'ticket') this.secret = offerIn(call.ticket)?.secret
+    else if ('secret' in call) this.secret = call.secret
+    else if (call.kind === 'ping' && call.renews) this.#gateway.onRenewal(call.renews.secret)
+    if (call.kind === 'reopen') this.#reopen()
+    else this.#options.dispatcher.call(this.#session, call, this.#send)
+  }
+
   /** Sends the events of one turn in one frame. */
   readonly #send = (event: SessionEvent): void => {
-    this.#watch.onEvent(event)
+    this.#watch?.onEvent(event)
     if (this.#ended || this.#stuck) return
     if (endsCall(event)) this.#unansweredCalls -= 1
     this.#events.push(event)
     this.#flushScheduler.plan(event)
-    // The client closes the channel when it has read that event. The node does not wait for longer than
-    // `CLOSING_MS`.
-    if (event.kind === 'closed') setTimeout(() => this.#end('session closed'), CLOSING_MS).unref()
+    if (event.kind === 'closed') this.#endLater()
+  }
+
+  /** The client closes the channel when it has read `closed`, or reopens it. The node does not wait for long. */
+  #endLater(): void {
+    const watch = this.#watch
+    const end = (): void => void (watch === this.#watch && this.#end('session closed'))
+    setTimeout(end, this.#isLink ? REOPENING_MS : CLOSING_MS).unref()
   }
 
   #flush(): void {
@@ -236,7 +272,7 @@ class ClientChannel implements Reader {
    */
   turnAway(reason: string): void {
     if (this.#ended) return
-    this.#watch.onEnd(reason)
+    this.#watch?.onEnd(reason)
     this.#options.onTurnedAway(this.#client, reason)
     this.#end(reason)
   }
@@ -244,7 +280,7 @@ class ClientChannel implements Reader {
   #onClose(reason: string): void {
     if (this.#ended) return
     this.#reportEnd((isDead) => this.#options.dispatcher.gone(this.#session, isDead))
-    this.#watch.onEnd('gone', reason)
+    this.#watch?.onEnd('gone', reason)
     this.#ended = true
     this.#gateway.onEnd()
   }
@@ -266,6 +302,8 @@ const uncounted: ReadonlySet<SessionCall['kind']> = new Set<OwnCall['kind']>([
   'ticket',
   'give-up',
   'spare',
+  'reopen',
+  'link',
   'attach',
   'confirm',
   'reclaim',

@@ -29,8 +29,6 @@ export interface SessionDispatcher {
    * The connection is closed, but the session lease may still be valid. The locks are freed when it expires.
    */
   abandon(session: SessionNumber): void
-  /** See the input `branch-pinned`. */
-  pin(session: SessionNumber, secret: string, host: string | undefined): void
   /** Delivers events from the state machine to a session. */
   deliver(session: SessionNumber, events: readonly SessionEvent[]): void
   /** Lifts backpressure: the node has room for further calls of a paused session. */
@@ -46,7 +44,7 @@ export interface SessionDispatcher {
 /** What the connection reveals about its client. */
 export type SessionLabel = Pick<
   Extract<NodeInput, { readonly kind: 'session-opened' }>,
-  'label' | 'from' | 'login' | 'mayAdminister' | 'isEmbedded' | 'mayBranch' | 'ofMember'
+  'label' | 'from' | 'login' | 'mayAdminister' | 'isEmbedded' | 'ofMember'
 >
 
 /** The part of the dispatcher that one connection uses. */
@@ -105,7 +103,6 @@ export function createSessionDispatcher(
       else programs.set(session, ABANDONED)
       put({ kind: 'session-abandoned', session })
     },
-    pin: (session, secret, host) => void put({ kind: 'branch-pinned', session, secret, host }),
     deliver(session, events) {
       const program = programs.get(session)
       if (program === undefined || program.isOver) return

@@ -2,7 +2,7 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
-import { firstSecretIn, offerIn, visible, wordsOfProgram } from '@holdfast/session/internal'
+import { offerIn, visible, wordsOfProgram } from '@holdfast/session/internal'
 import type { Channel } from '@holdfast/transport'
 import { performance } from '@holdfast/transport/timers'
 import { idOfSecret } from './session-id.ts'
@@ -32,11 +32,6 @@ interface SessionProgram {
    * Stable for the session's lifetime. Commands show its first 8 digits. Absent until the handshake.
    */
   readonly id?: string
-  /**
-   * Set for a direct session (branch), which a busy client opens to a master. `id` is then that of its
-   * primary session.
-   */
-  readonly isBranch?: true
   /** A description of the client: `billing-7 on host-3 (pid 412)`. */
   readonly client: string
   /** The address of its connection. Absent when the transport does not know it. */
@@ -44,11 +39,6 @@ interface SessionProgram {
   /** With an access file: the user, and the id of the token that the client presented. */
   readonly user?: string
   readonly tokenId?: string
-}
-
-function idsOf(secret: string): Pick<SessionProgram, 'id' | 'isBranch'> {
-  const first = firstSecretIn(secret)
-  return { id: idOfSecret(first ?? secret), ...(first !== undefined && { isBranch: true }) }
 }
 
 /** Reports the opening of a channel's session, and its end, once each. */
@@ -59,9 +49,9 @@ export class SessionWatch {
   #opened: { readonly session: string; readonly since: Instant } | undefined
   /** The opening is reported with the first call after `introduce`, which has the secret of the session. */
   #isAnnounced = false
-  /** True for a standby connection or an `attach`. Neither has a session until the client confirms. */
+  /** True for a link, a side connection or an `attach`. None has a session of its own until the client confirms. */
   #isMoving = false
-  #ids: Pick<SessionProgram, 'id' | 'isBranch'> = {}
+  #ids: Pick<SessionProgram, 'id'> = {}
 
   constructor(channel: Channel, notify: (news: SessionLifecycleEvent) => void) {
     this.#channel = channel
@@ -73,9 +63,9 @@ export class SessionWatch {
     if (this.#isAnnounced) return
     const offer = call.kind === 'ticket' ? offerIn(call.ticket) : undefined
     const secret = call.kind === 'attach' ? call.secret : offer?.secret
-    if (secret !== undefined) this.#ids = idsOf(secret)
+    if (secret !== undefined) this.#ids = { id: idOfSecret(secret) }
     if (call.kind === 'introduce') this.#client = wordsOfProgram(call)
-    else if (call.kind === 'spare' || call.kind === 'attach') this.#isMoving = true
+    else if (['spare', 'link', 'attach'].includes(call.kind)) this.#isMoving = true
     else if (call.kind === 'confirm' || !this.#isMoving) this.#announce()
   }
 

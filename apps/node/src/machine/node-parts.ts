@@ -3,7 +3,7 @@ import type { LockEngine } from '@holdfast/lock-engine'
 import { createMembership, type Membership } from '@holdfast/membership'
 import { NO_EXTENSIONS } from '@holdfast/membership/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { NodeStatus } from '@holdfast/session/internal'
+import type { LinkTarget, NodeStatus } from '@holdfast/session/internal'
 import { LockLayer, type SessionOutput } from './locks/lock-layer.ts'
 import { directoryOf, isAlone } from './model/engine-view.ts'
 import type { PacketSource } from './model/inputs.ts'
@@ -101,7 +101,7 @@ export class NodeParts {
       release: options.release,
       sessionManager: this.sessionManager,
       routes: this.routes.table,
-      directory: (session) => this.#directory(options, session),
+      linkTargets: () => this.#linkTargets(options),
       outbox: this.outbox,
       adminCommands: this.adminCommands,
       view: () => this.membership.view,
@@ -114,20 +114,16 @@ export class NodeParts {
     this.shutdown = this.#createShutdown(limits.drainMs)
   }
 
-  /**
-   * The directory that clients use to open direct sessions (branches). Empty under a per-session lock limit,
-   * which branches would multiply. A joining node could not pin those of its own program.
-   */
-  #directory(
-    { engineLimits }: NodeMachineOptions,
-    session: number,
-  ): NonNullable<ReturnType<typeof directoryOf>> {
+  /** Empty under a per-session lock limit, which links would multiply. */
+  #linkTargets({ engineLimits }: NodeMachineOptions): readonly LinkTarget[] {
+    const { view } = this.membership
     const isFit =
       engineLimits?.locksPerSessionMax === undefined &&
-      this.sessionManager.hasRoomForBranches &&
-      (this.sessionManager.isRemote(session) || this.routes.barrier.hasOpened)
-    const { view } = this.membership
-    return (isFit ? directoryOf(view, this.self.node) : undefined) ?? []
+      this.sessionManager.hasRoomForLinks &&
+      this.routes.barrier.hasOpened
+    const incarnations = new Map(view?.members.map(({ id, incarnation }) => [id, incarnation]))
+    const shares = (isFit ? directoryOf(view, this.self.node) : undefined) ?? []
+    return shares.map(({ id, weight }) => ({ id, weight, incarnation: incarnations.get(id) ?? '' }))
   }
 
   #callerOf(session: number): Parameters<typeof takeReservationCall>[1] {
@@ -168,8 +164,8 @@ export class NodeParts {
       replace: (session) => this.sessionManager.lifetimes.replace(session),
       free: (session) => this.sessionManager.free(session),
       revoke: (session, detail, now) => this.sessionManager.lifetimes.revoke(session, detail, now),
-      endNow: (session, now) => this.sessionManager.lifetimes.endNow(session, now),
-      recall: (session, secret) => this.outbox.notify(session, { kind: 'recall', secret }),
+      endLink: (session, now) => this.sessionManager.lifetimes.endLink(session, now),
+      onRouteLost: (session) => this.sessionManager.onRouteLost(session),
     })
   }
 

@@ -53,6 +53,8 @@ const rules: { readonly [Kind in SessionCall['kind']]: Rule<CallOf<Kind>> } = {
   close: anybody,
   ticket: anybody,
   spare: anybody,
+  reopen: anybody,
+  link: anybody,
   // Only the program of the session knows its secret.
   attach: anybody,
   confirm: anybody,

@@ -169,6 +169,7 @@ export const redactReport: Redactor<Report> = fields({
   next: show,
   partial: show,
   reserves: hide,
+  linkTargets: each(fields({ id: show, weight: show, incarnation: show })),
   directory: each(fields({ id: show, weight: show })),
   status,
   sessions: each(session, (one, viewer) => seesSession(one.program, viewer)),

@@ -201,7 +201,7 @@ export class GuardedDispatcher implements ClientDispatcher, RestrictedSession, V
     this.user = user ?? new User({ name: before.name })
     this.#token?.compare(this.#guard.users())
     // Otherwise a removed token could begin a session later.
-    const hasNoSession = this.#waiting !== undefined || this.#slot?.isStandby === true
+    const hasNoSession = this.#waiting !== undefined || this.#slot?.isSpare === true
     if (hasNoSession && this.#token?.isRemoved === true) this.#turnAway(NO_TOKEN)
     else if (user === undefined) {
       const detail = `the access file has no user ${before.name} any more`

@@ -9,7 +9,17 @@ type Unredacted =
   | ('opened' | 'pong' | 'leaving' | 'closed' | 'revoking' | 'recovery')
   | ('blocking' | 'queued' | 'lost')
   | ('purged' | 'space' | 'refused' | 'revoked' | 'saved' | 'reserved' | 'ordered')
-  | ('attached' | 'registered' | 'recall' | 'replay' | 'resumed' | 'moving' | 'moved')
+  | (
+      | 'attached'
+      | 'registered'
+      | 'route-lost'
+      | 'reopened'
+      | 'staying'
+      | 'replay'
+      | 'resumed'
+      | 'moving'
+      | 'moved'
+    )
 
 export function visibleTo(
   viewer: Viewer,
@@ -29,8 +39,9 @@ function reportFor(viewer: Viewer, report: Report): Report {
   return {
     ...shown,
     ...(shown.status && !readsAll && { status: { ...shown.status, limitedUser: name } }),
-    // Quotas apply per node, so a client with a quota must not open direct sessions (branches).
-    ...(shown.directory && Number.isFinite(Math.min(locksMax, sessionsMax)) && { directory: [] }),
+    // Quotas apply per node, so a client with a quota must open no links.
+    ...(shown.linkTargets &&
+      Number.isFinite(Math.min(locksMax, sessionsMax)) && { linkTargets: [] }),
   }
 }
 

@@ -1,11 +1,11 @@
 /**
- * Enforces each user's session quota. Only sessions that `sessions` lists count: not standby connections,
- * direct sessions (branches) or unconfirmed attaches. A reconnecting session counts once.
+ * Enforces each user's session quota. Only sessions that `sessions` lists count: not links, the
+ * keepalive thread's connections or unconfirmed attaches. A reconnecting session counts once.
  *
  * The quota refuses only new sessions: not one that fails over with locks, nor the command of an administrator.
  */
 import type { SessionCall } from '@holdfast/session'
-import { firstSecretIn, isAdminHandshake, offerIn } from '@holdfast/session/internal'
+import { isAdminHandshake, offerIn } from '@holdfast/session/internal'
 import type { User } from './user.ts'
 
 /** Connections allowed per session of the quota, so that uncounted connections are bounded too. */
@@ -14,7 +14,7 @@ const CONNECTIONS_PER_SESSION = 64
 /** One connection of a user. */
 export class QuotaSlot {
   /** A new connection counts as a session until its first calls reveal its purpose. */
-  #kind: 'new' | 'spare' | 'attached' | 'branch' | 'listed' = 'new'
+  #kind: 'new' | 'spare' | 'attached' | 'link' | 'listed' = 'new'
   #secret: string | undefined
   #isAdmitted = false
   readonly #all: Set<QuotaSlot>
@@ -47,7 +47,7 @@ export class QuotaSlot {
    */
   onCall(call: SessionCall, user: User): string | undefined {
     const before = this.#kind
-    if (before === 'listed' || before === 'branch') return undefined
+    if (before === 'listed' || before === 'link') return undefined
     if (call.kind === 'attach') this.#secret ??= call.secret
     if (call.kind === 'ticket') this.#secret ??= offerIn(call.ticket)?.secret
     this.#kind = this.#kindAfter(call)
@@ -56,14 +56,14 @@ export class QuotaSlot {
     const isCounted = before === 'attached' || (before === 'new' && this.#isAdmitted)
     const isSpared =
       (call.kind === 'attach' && call.locks > 0) || (user.isAdmin && isAdminHandshake(call))
-    const needsNone = isSpared || this.#kind === 'spare' || this.#kind === 'branch'
+    const needsNone = isSpared || this.#kind === 'spare' || this.#kind === 'link'
     if (!(isCounted || needsNone || this.#isUnderQuota(user.sessionsMax)))
       return quotaExceededMessage(user)
     this.#isAdmitted = true
     return undefined
   }
 
-  get isStandby(): boolean {
+  get isSpare(): boolean {
     return this.#kind === 'spare'
   }
 
@@ -71,9 +71,9 @@ export class QuotaSlot {
     this.#all.delete(this)
   }
 
-  #kindAfter({ kind }: SessionCall): 'new' | 'spare' | 'attached' | 'branch' | 'listed' {
+  #kindAfter({ kind }: SessionCall): 'new' | 'spare' | 'attached' | 'link' | 'listed' {
     if (kind === 'introduce' || kind === 'ping' || kind === 'close') return this.#kind
-    if (firstSecretIn(this.#secret ?? '') !== undefined) return 'branch'
+    if (kind === 'link') return 'link'
     if (kind === 'attach') return 'attached'
     return kind === 'spare' && this.#kind === 'new' ? 'spare' : 'listed'
   }

@@ -132,7 +132,7 @@ export class RunningIncarnation {
     })
   }
 
-  /** `undefined` where this node's program can open no branches. */
+  /** `undefined` where this node's program can open no links. */
   get reach(): Reach | undefined {
     const { options, incarnation } = this.#parts
     return reachOf(options, incarnation, () => this.#machine?.view)

@@ -1,4 +1,4 @@
-/** Lets an embedded program dial the other members for its branches, with the key of its node. */
+/** Lets an embedded program dial the other members for its links, with the key of its node. */
 import type { View } from '@holdfast/membership'
 import type { Incarnation } from '@holdfast/primitives'
 import type { Reach } from '../gateway/local-port.ts'

@@ -1,29 +1,11 @@
 /** The program's ends of its sessions. They carry batches of calls and events in the wire format. */
-import { MessageChannel, type MessagePort } from 'node:worker_threads'
-import {
-  createChannelPort,
-  type HomeNode,
-  type PortWithHome,
-  readLeaseUpdates,
-} from '@holdfast/client/internal'
-import type { SessionPort, StandInLimits } from '@holdfast/session/internal'
+import { createChannelPort, type EmbeddedPort, keepaliveInNode } from '@holdfast/client/internal'
+import type { Millis } from '@holdfast/primitives'
+import type { SessionPort } from '@holdfast/session/internal'
 import type { Channel, ChannelEvents } from '@holdfast/transport'
 import { SHARED_FRAME_BYTES } from '@holdfast/transport/internal'
 import { frameOfText, textOfFrame } from './frame-text.ts'
 import type { ToThread } from './protocol.ts'
-
-const READ_INTERVAL_MS = 5
-const NOTHING: readonly never[] = []
-
-/** A read for each lock call would be slow. Skipping one is safe: without failover, no update shortens the lease. */
-function throttledReader(updates: MessagePort): NonNullable<SessionPort['readNews']> {
-  let readAt = -Infinity
-  return (now) => {
-    if (now - readAt < READ_INTERVAL_MS) return NOTHING
-    readAt = now
-    return readLeaseUpdates(updates, now)
-  }
-}
 
 export class ProgramPorts {
   readonly #thread: ToThread
@@ -39,34 +21,19 @@ export class ProgramPorts {
     })
   }
 
-  async open(limits: StandInLimits): Promise<PortWithHome> {
-    const session = this.#nextSession()
-    const news = limits.mayBlockMs > 0 ? new MessageChannel() : undefined
-    const mayBranch = await this.#thread.call('openSession', session, limits, news?.port2)
-    return {
-      ...this.#portOf(session),
-      ...(news && { readNews: throttledReader(news.port1) }),
-      // Without keepalives, any block would end a session with branches, even one without locks.
-      ...(news && mayBranch && { home: this.#homeOf(session) }),
-    }
-  }
-
-  #nextSession(): number {
+  async open(mayBlockMs: Millis): Promise<EmbeddedPort> {
+    const thread = this.#thread
     this.#lastSession += 1
-    return this.#lastSession
-  }
-
-  #homeOf(primary: number): HomeNode {
-    return {
-      reach: (node) => this.#thread.call('reach', primary, node),
-      openPort: async () => {
-        const session = this.#nextSession()
-        await this.#thread.call('openBranch', primary, session)
-        return this.#portOf(session)
-      },
-      // If the thread has ended, so has the primary session.
-      pin: (pin, port) => void this.#thread.call('pin', primary, pin, port).catch(() => undefined),
-    }
+    const session = this.#lastSession
+    const mayLink = await thread.call('openSession', session)
+    if (mayBlockMs === 0) return this.#portOf(session)
+    const keepalive = keepaliveInNode(mayBlockMs, ({ port, ...request }) => {
+      // If the thread has ended, so has the session.
+      thread.call('watch', request, port).catch(() => undefined)
+    })
+    // Only a thread could fail over while the program blocks, so links need the keepalive.
+    const reach = mayLink && { reach: (node: string) => thread.call('reach', node) }
+    return { ...this.#portOf(session), keepalive, ...reach }
   }
 
   #portOf(session: number): SessionPort {

@@ -10,8 +10,8 @@
  * running while its node stops, restarts or crashes, and learns of that only later.
  */
 import type { MessagePort } from 'node:worker_threads'
-import type { MemberDialing, Pin } from '@holdfast/client/internal'
-import type { NodeStatus, StandInLimits } from '@holdfast/session/internal'
+import type { MemberDialing, WatchRequest } from '@holdfast/client/internal'
+import type { NodeStatus } from '@holdfast/session/internal'
 import type { Store } from '@holdfast/store'
 import type { StoreSpec } from '@holdfast/store/internal'
 import type { ProofOfDeath } from '@holdfast/store/register'
@@ -55,12 +55,11 @@ interface ThreadApi {
   exit(storeMs: number, spec: StoreSpec | undefined): Promise<void>
   /** The same for a node on the program's event loop. This thread runs no node then. */
   publishDeaths(storeMs: number, spec: StoreSpec, proof: ProofOfDeath): Promise<void>
-  /** `news` carries lease updates, for a session with `mayBlockMs`. Resolves with true if it may have branches. */
-  openSession(session: number, limits: StandInLimits, news?: MessagePort): Promise<boolean>
-  /** These three serve the `HomeNode` of the session `primary`. */
-  reach(primary: number, node: string): Promise<MemberDialing>
-  openBranch(primary: number, session: number): void
-  pin(primary: number, pin: Pin, port: MessagePort): void
+  /** Resolves with true if the session may open links. */
+  openSession(session: number): Promise<boolean>
+  reach(node: string): Promise<MemberDialing>
+  /** `port` is that of the request. */
+  watch(request: Omit<WatchRequest, 'port'>, port: MessagePort): void
   /** The program is ready for the session's events. */
   listen(session: number): void
   calls(session: number, frame: string): void

@@ -5,7 +5,7 @@ import { type Cluster, createCluster } from '@holdfast/client'
 import { caSender } from '@holdfast/driver/internal'
 import type { NodeName } from '@holdfast/primitives'
 import { option, plainOptions } from '@holdfast/primitives/internal'
-import { clientLimits, type NodeStatus, type SessionPort } from '@holdfast/session/internal'
+import type { NodeStatus, SessionPort } from '@holdfast/session/internal'
 import { portableOf } from '@holdfast/store/internal'
 import { delay, setImmediate } from '@holdfast/transport/timers'
 import { atExit } from '../host/process-exit.ts'
@@ -149,8 +149,7 @@ class ThreadedNode implements LocalNode {
     const { mayBlockMs = Infinity } = given
     if (!option.millis(mayBlockMs))
       throw new NodeError('mayBlockMs: the value must be a number of ms', { code: 'bad-options' })
-    const { pingMsMax } = clientLimits(this.#options.clientLimits)
-    return await this.#ports.open({ mayBlockMs, pingMsMax })
+    return await this.#ports.open(mayBlockMs)
   }
 
   status(): Promise<NodeStatus> {

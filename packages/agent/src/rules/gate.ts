@@ -6,7 +6,7 @@
  *
  *     give-up   frees a revoked lock             until the program relies on no lost lock
  *     close     frees all locks                  the same
- *     confirm   ends the previous node's lease   the same, and until the new lease covers the deadline
+ *     confirm   frees what the ledger lacks      the same, and until no deadline outlasts the lease
  *
  * A recipe unlocks its other locks when it has lost one, so its `release` waits as `give-up` does.
  *

@@ -14,7 +14,7 @@ import { assertSignal, checkedOptions } from '../base/check-options.ts'
 import { type Name, nameOf } from '../base/name.ts'
 import { deferStopSignals } from '../base/stop-signals.ts'
 import { timeoutClock } from '../base/waiting.ts'
-import type { DialBranch } from '../connection/direct.ts'
+import type { DialLink } from '../connection/driver.ts'
 import type { LockspaceDefaults } from '../lock/defaults.ts'
 import { OF_PURGE } from '../lock/option-names.ts'
 import { checkedDefaults } from '../lockspace/check-defaults.ts'
@@ -146,23 +146,23 @@ export function createLazyCluster(options: ClusterOptions): Cluster {
   return clusterOf(createManager(options))
 }
 
-/** With `dialBranch`, a busy program opens direct sessions (branches) to the masters of its resources. */
+/** With `dialLink`, a busy program opens links to the masters of its resources. */
 export async function openCluster(
   options: ClusterOptions,
   signal: AbortSignal | undefined,
-  dialBranch: DialBranch | undefined,
+  dialLink: DialLink | undefined,
 ): Promise<Cluster> {
-  const manager = createManager(options, dialBranch)
+  const manager = createManager(options, dialLink)
   await manager.openFirst(signal)
   return clusterOf(manager)
 }
 
-export function createManager(given: ClusterOptions, dialBranch?: DialBranch): SessionManager {
+export function createManager(given: ClusterOptions, dialLink?: DialLink): SessionManager {
   checkNodeVersion(process.versions)
   const options = plainOptions(given, OF_CLUSTER)
   const { onCallbackError } = options
   const bound = onCallbackError === undefined ? {} : { onCallbackError: inContext(onCallbackError) }
-  return new SessionManager({ ...options, ...bound }, dialBranch)
+  return new SessionManager({ ...options, ...bound }, dialLink)
 }
 
 export function clusterOf(manager: SessionManager): Cluster {

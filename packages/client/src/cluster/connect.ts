@@ -7,7 +7,8 @@ import { warnOfFallback } from '../base/fallback-warning.ts'
 import { abortable } from '../base/waiting.ts'
 import { isAddress, readAddresses } from '../connection/addresses.ts'
 import { createPortOpener, type Dial, withClusterWatch, withReports } from '../connection/dial.ts'
-import { createBranchDial, type DialBranch } from '../connection/direct.ts'
+import { createLinkDial } from '../connection/direct.ts'
+import type { DialLink } from '../connection/driver.ts'
 import { memberSourceOf } from '../connection/listed-members.ts'
 import { createOtherNodes } from '../connection/node-discovery.ts'
 import { dialForThread, loadInThread, ThreadKeepalive } from '../connection/thread/keepalive.ts'
@@ -58,7 +59,7 @@ export async function connect(
     return await openWithSettings(target, async (list, options) => {
       const dial = withClusterWatch(dialForThread, list, options)
       const settled = clusterOptionsOf(list, options, dial)
-      const cluster = await openCluster(settled, options.signal, branchDialOf(list, options, dial))
+      const cluster = await openCluster(settled, options.signal, linkDialOf(list, options, dial))
       return await checkSessionTimeout(cluster, options.sessionTimeoutMs)
     })
   } catch (error) {
@@ -97,7 +98,7 @@ export function createClient(
         uncheckedMs = undefined
       }
       const port = await settled.openPort(...how)
-      manager.configure(settled, branchDialOf(list, options, dial))
+      manager.configure(settled, linkDialOf(list, options, dial))
       return port
     })
   const manager = createManager({ ...given, openPort: withNoNodeWarning(openPort, true) })
@@ -167,16 +168,16 @@ function isPlainObject(value: unknown): value is ConnectOptions {
   return Object.prototype.toString.call(value) === '[object Object]'
 }
 
-function branchDialOf(
+function linkDialOf(
   list: readonly string[],
   options: TunedOptions,
   dial: Dial,
-): DialBranch | undefined {
+): DialLink | undefined {
   const { direct = !memberSourceOf(options), follow = true } = options
   // `reconnect: false` and a limit on pending calls each imply a single connection.
   const staysOnOne = options.reconnect === false || options.limits?.pendingCallsMax !== undefined
   const follows = follow && list.length === 1
-  return direct && !staysOnOne ? createBranchDial(list, options, follows, dial) : undefined
+  return direct && !staysOnOne ? createLinkDial(list, options, follows, dial) : undefined
 }
 
 /** Connects for the commands of an operator. A node that is full still accepts such a session. Rejects like `connect`. */
@@ -204,7 +205,7 @@ export interface Sessions {
 
 /**
  * Connects on behalf of another process that relies on the locks. A broken connection therefore never frees
- * them early, and no direct sessions (branches) are opened. `wrap` gets each port before the session does.
+ * them early, and no links are opened. `wrap` gets each port before the session does.
  * `mayBlockMs` is that of the other process, so it starts no thread. Rejects like `connect`.
  */
 export async function connectOnBehalf(

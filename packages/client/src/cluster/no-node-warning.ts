@@ -16,10 +16,7 @@ export function withNoNodeWarning(openPort: OpenPort, isLazy = false): OpenPort 
       mayWarn = true
       return port
     } catch (error) {
-      const [, , , , seeker] = how
-      // Nothing waits for a standby connection: the session has its node.
-      const isStandby = seeker?.isUrgent() === false
-      if (mayWarn && !isStandby && ConnectError.is(error) && isNoNodeUp(error)) {
+      if (mayWarn && ConnectError.is(error) && isNoNodeUp(error)) {
         mayWarn = false
         process.emitWarning(error.message, 'HoldfastConnectWarning')
       }

@@ -25,7 +25,7 @@ const FIRST_BATCH_SIZE = 24
  * answers trigger more calls.
  */
 const BUSY_CALLS = 4
-/** That holds for so many turns, because a program with branches spreads its calls unevenly over its ports. */
+/** That holds for so many turns, because a program with links spreads its calls unevenly over its ports. */
 const BUSY_TURNS = 32
 /** Cheaper than `queueMicrotask`, which creates an async resource each time. */
 const RESOLVED = Promise.resolve()

@@ -1,12 +1,10 @@
 /** The order in which a program tries its addresses. */
 import { isSameEndpoint } from './member-addresses.ts'
 
-/** A session that dials for a failover or a standby connection. */
+/** A session that dials for a failover. */
 export interface Seeker {
   /** The `address` of its present port, which is tried late. */
   readonly address: string | undefined
-  /** False while nothing waits for the connection. It may change during the dial. */
-  readonly isUrgent: () => boolean
 }
 
 export class DialOrder {

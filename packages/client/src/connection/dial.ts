@@ -117,7 +117,7 @@ export function createPortOpener(
       const members = await Promise.resolve(listMembers?.())
       const found = members?.map(({ address }) => address) ?? [...tokens.keys()]
       const tried = order.next(found, seeker?.address)
-      const isUrgent = seeker?.isUrgent ?? (() => isMoving)
+      const isUrgent = isMoving
       const round = { ...dialing, ...(members && { members }), token, mayChange, tokens, isUrgent }
       const dialed = await dial(tried, round, signal)
       return { ...dialed, tried }
@@ -147,12 +147,12 @@ export interface Dialing extends Omit<DialOptions, 'token'> {
   /** True when the next dial may have another token. */
   readonly mayChange?: boolean
   /** True during a failover, when the session has about a second to find another node. */
-  readonly isUrgent?: () => boolean
+  readonly isUrgent?: boolean
   /** Discovered addresses and their access tokens, which are used if the program has given none. */
   readonly tokens: ReadonlyMap<string, string>
   readonly members?: readonly ListedMember[]
   readonly onReport?: (report: DialReport) => void
-  /** For the branch of an embedded program: the incarnation of its node. */
+  /** For the link of an embedded program: the incarnation of its node. */
   readonly ofMember?: string
 }
 
@@ -254,7 +254,7 @@ export const dialOnce: Dial = async (addresses, dialing, signal) => {
       dial: (over) => dialOne(address, fresh, over),
       isBusy: dialQueueOf(address).watchBacklog(),
     })),
-    () => (dialing.isUrgent?.() ? HEAD_START_MS.urgent : HEAD_START_MS.usual),
+    () => (dialing.isUrgent ? HEAD_START_MS.urgent : HEAD_START_MS.usual),
     signal,
   )
   if (!('port' in outcome)) throw new ConnectError(outcome)

@@ -1,27 +1,20 @@
 /**
- * Finds a member's address for a direct session (branch). A program behind a load balancer, proxy or tunnel
- * has none.
+ * Finds a member's address for a link. A program behind a load balancer, proxy or tunnel has none.
  */
 import type { NodeName } from '@holdfast/primitives'
-import type { NodeStatus, SessionPort } from '@holdfast/session/internal'
+import type { NodeStatus } from '@holdfast/session/internal'
 import { isLocalAddress } from './addresses.ts'
 import { createPortOpener, type Dial, type DialOptions } from './dial.ts'
+import type { DialLink } from './driver.ts'
 import { addressFor, isSameEndpoint, textOfAddress } from './member-addresses.ts'
 
-/** Rejects when that node is not directly reachable. */
-export type DialBranch = (
-  node: NodeName,
-  status: NodeStatus,
-  signal: AbortSignal,
-) => Promise<SessionPort>
-
 /** `follows`: whether discovered addresses may be used. */
-export function createBranchDial(
+export function createLinkDial(
   given: readonly string[],
   options: DialOptions,
   follows: boolean,
   dial: Dial,
-): DialBranch {
+): DialLink {
   return async (node, status, signal) => {
     const find = options.transport === undefined ? directAddress : customAddress
     const address = find(given, status, node, follows)

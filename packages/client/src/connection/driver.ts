@@ -4,9 +4,14 @@
  * outputs, in order.
  */
 
-import type { Instant, Machine, Millis } from '@holdfast/primitives'
+import type { Instant, Machine, Millis, NodeName } from '@holdfast/primitives'
 import type { SessionEvent } from '@holdfast/session'
-import type { ConnectionInput, ConnectionOutput, SessionPort } from '@holdfast/session/internal'
+import type {
+  ConnectionInput,
+  ConnectionOutput,
+  NodeStatus,
+  SessionPort,
+} from '@holdfast/session/internal'
 import type { SessionClock } from '../base/guarded-clock.ts'
 import { type Alarm, createAlarm } from '../base/waiting.ts'
 import type { Seeker } from './dial-order.ts'
@@ -18,12 +23,21 @@ export type DialNext = (
   seeker?: Seeker,
 ) => Promise<SessionPort>
 
+/** Opens a port to that member. Rejects when it is not directly reachable. */
+export type DialLink = (
+  node: NodeName,
+  status: NodeStatus,
+  signal: AbortSignal,
+) => Promise<SessionPort>
+
 export interface DriverOptions {
   /** The first connection. */
   readonly port: SessionPort
   readonly clock: SessionClock
   /** Absent for a session without failover. */
   readonly dial?: DialNext | undefined
+  /** Absent for a session without links. */
+  readonly dialLink?: DialLink | undefined
 }
 
 /** The number of a session's first connection. */
@@ -37,6 +51,7 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
   #lostMs: Millis
   readonly #machine: Machine<Input | ConnectionInput, Output | ConnectionOutput>
   readonly #dial: DialNext | undefined
+  readonly #dialLink: DialLink | undefined
   readonly #ports = new Map<number, SessionPort>()
   readonly #closing = new AbortController()
   readonly #alarm: Alarm
@@ -46,10 +61,11 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
 
   constructor(
     machine: Machine<Input | ConnectionInput, Output | ConnectionOutput>,
-    { port, clock, dial }: DriverOptions,
+    { port, clock, dial, dialLink }: DriverOptions,
   ) {
     this.#machine = machine
     this.#dial = dial
+    this.#dialLink = dialLink
     this.#ports.set(FIRST, port)
     this.clock = clock
     this.jumps = clock.jumps()
@@ -64,9 +80,6 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
   }
 
   protected abstract execute(output: Output): void
-
-  /** See `Seeker`. Default true. */
-  protected isUrgent?(): boolean
 
   /** Runs when the event loop calls this driver. */
   protected onTurn?(): void
@@ -110,7 +123,8 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
   #carryOut(output: ConnectionOutput): void {
     if (output.kind === 'send') this.#ports.get(output.connection)?.send(output.call)
     else if (output.kind === 'hang-up') this.#hangUp(output.connection)
-    else if (output.kind === 'dial') void this.#dialNext(output.includesCurrent)
+    else if (output.kind === 'dial') void this.#dialNext(output.from)
+    else if (output.kind === 'dial-link') void this.#openLink(output.node, output.status)
     else this.execute(output)
   }
 
@@ -158,20 +172,25 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     })
   }
 
-  async #dialNext(includesCurrent = false): Promise<void> {
+  async #dialNext(from: number | undefined): Promise<void> {
     const onFailed = (): void => this.put({ kind: 'not-dialed', goesOn: true })
-    // A session dials only while it has no candidate, so its newest port is its route.
-    const address = includesCurrent ? undefined : [...this.#ports.values()].at(-1)?.address
-    const seeker = { address, isUrgent: () => this.isUrgent?.() ?? true }
+    const seeker = { address: from === undefined ? undefined : this.#ports.get(from)?.address }
     const port = await this.#dial?.(this.#closing.signal, onFailed, seeker).catch(() => undefined)
-    if (port === undefined) {
-      this.put({ kind: 'not-dialed', goesOn: false })
-      return
-    }
+    if (port === undefined) this.put({ kind: 'not-dialed', goesOn: false })
+    else this.#add(port, (connection) => ({ kind: 'dialed', connection }))
+  }
+
+  async #openLink(node: NodeName, status: NodeStatus): Promise<void> {
+    const port = await this.#dialLink?.(node, status, this.#closing.signal).catch(() => undefined)
+    if (port === undefined) this.put({ kind: 'link-dialed', node, connection: undefined })
+    else this.#add(port, (connection) => ({ kind: 'link-dialed', node, connection }))
+  }
+
+  #add(port: SessionPort, inputFor: (connection: number) => ConnectionInput): void {
     this.#lastConnection += 1
     const connection = this.#lastConnection
     this.#ports.set(connection, port)
-    this.put({ kind: 'dialed', connection })
+    this.put(inputFor(connection))
     this.listen(connection)
   }
 }

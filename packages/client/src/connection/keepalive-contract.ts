@@ -2,7 +2,7 @@
 import type { Instant } from '@holdfast/primitives'
 import type { RoutedOptions, SessionPort, SharedMemory } from '@holdfast/session/internal'
 
-/** What the sessions of one program share. */
+/** A thread that keeps a program's sessions alive, one after the other. */
 export interface Keepalive {
   /** Call this when the event loop has called the client. */
   onTurn(): void
@@ -12,7 +12,7 @@ export interface Keepalive {
     route: number,
     portOf: (connection: number) => SessionPort | undefined,
     now: () => Instant,
-  ): KeepaliveLink | undefined
+  ): KeepaliveLink
 }
 
 export interface KeepaliveLink extends SharedMemory {

@@ -167,7 +167,7 @@ export class LockRecord implements LockHandle, LockListener {
   }
 
   get session(): string {
-    return this.home.opened.session
+    return this.home.machine.nameOf(this.number) ?? this.home.opened.session
   }
 
   get name(): string {

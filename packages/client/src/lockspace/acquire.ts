@@ -145,8 +145,8 @@ function recordOf(lock: Lock | LockHandle | undefined): LockRecord | undefined {
 
 /** A call of `acquire` or an adoption, from the call until its outcome, over however many attempts and sessions. */
 
-/** Marks the options of a call that must stay in the primary session. */
-export const IN_FIRST_SESSION: unique symbol = Symbol.for('holdfast.inFirstSession')
+/** Marks the options of a request that must use no link. */
+export const AT_HOME: unique symbol = Symbol.for('holdfast.atHome')
 
 /** The adoption of a hand-over. `prepare` runs first, subject to the call's timeout and signal. */
 export interface Redemption {
@@ -285,8 +285,10 @@ class Acquisition extends WaitingCall<Lock> {
       context.assertOpen?.()
       const options = this.#optionsForNode()
       const resource = { space: context.space, name: this.#name }
-      const lock = newLock(context, this.#session(resource), resource, options)
+      const session = parentOf(context, options.parent)?.home ?? this.manager.last()
+      const lock = newLock(context, session, resource, options)
       const call = firstCall(context, lock, options, DEFAULTS[this.#kind])
+      if (!(AT_HOME in options)) session.machine.failover.mayUseLink(call.call)
       this.manager.machine.scheduler.onAdmitted(call.call)
       const kept = options.keep === true ? new KeptLock(context.manager.kept, lock) : undefined
       this.#lock = lock
@@ -305,22 +307,6 @@ class Acquisition extends WaitingCall<Lock> {
     if (this.#kind === 'adopt') return others
     if (this.isOneAttempt) return { ...others, noQueue: true }
     return isPlainTimeout(timeoutMs) ? { ...others, timeoutMs: this.leftMs } : this.#options
-  }
-
-  /** Locks with an owner, persistent locks, and locks of an open lockspace stay in the primary session. */
-  #session(resource: ResourceName): Session {
-    const { manager, space, owner } = this.#context
-    const options = this.#options
-    const isPlain =
-      (owner ?? options.owner ?? options.parent) === undefined && options.persistent !== true
-    const isNew = this.#kind === 'request' && this.#retries === 0
-    const mayRoute =
-      isPlain && isNew && !(IN_FIRST_SESSION in options) && !manager.openSpaces.has(space)
-    return (
-      (mayRoute ? manager.route(resource) : undefined) ??
-      parentOf(this.#context, options.parent)?.home ??
-      manager.last()
-    )
   }
 
   /** Rejects without waiting for the node. If the node still grants the lock, the client gives it back. */

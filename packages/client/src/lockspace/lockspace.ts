@@ -254,7 +254,7 @@ export class NamedLockspace implements Lockspace {
     const session = await manager.next(undefined)
     // The lockspace may have failed to open in a new session.
     assertOpen?.()
-    // An earlier unlock on a branch may make an orphan.
+    // An earlier unlock on a link may make an orphan.
     await manager.afterCalls({ space })
     const { count } = await session.ask({ ...options, kind: 'purge', space })
     return count

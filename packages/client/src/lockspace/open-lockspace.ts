@@ -5,7 +5,7 @@
 
 import { defined, optionNames, plainOptions } from '@holdfast/primitives/internal'
 import { textOfName } from '@holdfast/session'
-import { leaveRefusal, type RecoveryEvent, type SpaceAttributes } from '@holdfast/session/internal'
+import type { RecoveryEvent, SpaceAttributes } from '@holdfast/session/internal'
 import { waitByTimer } from '@holdfast/transport/internal'
 import { inContext, runCallbackSafely } from '../base/callbacks.ts'
 import { checkedOptions } from '../base/check-options.ts'
@@ -120,11 +120,6 @@ class OpenedLockspace extends NamedLockspace implements OpenLockspace {
   readonly #space: string
   readonly #openings = new WeakMap<Session, Promise<void>>()
   readonly #onRecovery: OpenLockspaceOptions['onRecovery']
-  /**
-   * The sessions in which the lockspace was opened. One that cannot migrate keeps its locks alongside its
-   * successor.
-   */
-  #sessions: readonly Session[] = []
   #attributes: SpaceAttributes | undefined
   #reopenError: Error | undefined
   #isLeft = false
@@ -160,12 +155,6 @@ class OpenedLockspace extends NamedLockspace implements OpenLockspace {
       : repeatInAnySession(next, open))
     this.#openings.set(session, Promise.resolve())
     manager.openSpaces.set(space, this.#reopen)
-    // The other sessions get no further request of this lockspace. But they may have earlier locks, which count when the program leaves.
-    const { attributes } = this
-    const others = manager.sessions.filter(
-      (one) => one !== session && one !== manager.present && one.machine.ledger.locks.size > 0,
-    )
-    await Promise.allSettled(others.map((one) => this.#openIn(one, { attributes })))
     // Another session may have replaced that one meanwhile. If it ends, too, the next one opens all lockspaces.
     if (manager.present !== session)
       await next()
@@ -190,7 +179,6 @@ class OpenedLockspace extends NamedLockspace implements OpenLockspace {
     })
     asking.catch(() => session.recoveryListeners.delete(this.#passOnRecovery))
     this.#attributes = (await asking).attributes
-    this.#sessions = [...this.#sessions.filter(({ ended }) => ended === undefined), session]
   }
 
   readonly #reopen = async (session: Session): Promise<void> => {
@@ -220,34 +208,8 @@ class OpenedLockspace extends NamedLockspace implements OpenLockspace {
     if (this.#isLeft) return
     this.#manager.kept.unlockIdle(this.#space)
     const { present } = this.#manager
-    const earlier = this.#sessions.filter((one) => one !== present && one.ended === undefined)
-    const all = present === undefined ? earlier : [...earlier, present]
-    const { force = 'unused' } = options
-    if (all.length > 1 && force !== 'discard') await this.#leaveTogether(all, { ...options, force })
-    else await Promise.all(all.map((one) => this.#leaveIn(one, options)))
+    if (present !== undefined) await this.#leaveIn(present, options)
     this.#end()
-  }
-
-  /**
-   * Leaves a lockspace in all of these sessions, or in none. A node checks only its own session, and frees that
-   * one's NL locks at once. So the client checks the locks of all sessions at one instant, and no later call or
-   * grant changes the decision.
-   */
-  async #leaveTogether(sessions: Session[], options: { force: 'unused' | 'idle' }): Promise<void> {
-    const [manager, space] = [this.#manager, this.#space]
-    // An earlier unlock counts, and so does an earlier request that is granted at once.
-    await manager.afterCalls({ space }, undefined, (now) =>
-      manager.machine.scheduler.pause(space, now),
-    )
-    try {
-      const live = sessions.filter(({ ended }) => ended === undefined)
-      const ledgers = live.map(({ machine }) => machine.ledger)
-      const refusal = leaveRefusal(ledgers, space, options.force)
-      if (refusal !== undefined) throw new CallRefusedError('leave-space', refusal)
-      await Promise.all(live.map((one) => this.#leaveIn(one, options)))
-    } finally {
-      manager.step(() => manager.machine.scheduler.resume(space))
-    }
   }
 
   async #leaveIn(session: Session, { force = 'unused', ...others }: LeaveOptions): Promise<void> {
@@ -255,7 +217,6 @@ class OpenedLockspace extends NamedLockspace implements OpenLockspace {
     try {
       await session.ask({ ...others, kind: 'leave-space', space: this.#space, force })
       session.recoveryListeners.delete(this.#passOnRecovery)
-      this.#sessions = this.#sessions.filter((one) => one !== session)
     } catch (error) {
       // The end of the session has closed the lockspace, too.
       if (!SessionClosedError.is(error)) throw error

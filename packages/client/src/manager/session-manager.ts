@@ -1,9 +1,7 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import {
-  type BranchTarget,
   clientLimits,
   type Lane,
-  type Member,
   type NodeStatus,
   type Noted,
   type Pending,
@@ -11,6 +9,7 @@ import {
   type ProgramOutput,
   type ResourceName,
   type RoutedOptions,
+  type RoutedSession,
   type SessionEnd,
   type SessionPort,
 } from '@holdfast/session/internal'
@@ -22,9 +21,8 @@ import { warnOfFallback } from '../base/fallback-warning.ts'
 import { type SessionClock, systemClock } from '../base/guarded-clock.ts'
 import { isNoNodeUp } from '../base/retry.ts'
 import { abortable, createAlarm } from '../base/waiting.ts'
-import type { DialBranch } from '../connection/direct.ts'
-import type { DialNext } from '../connection/driver.ts'
-import { dialMember, type HomeNode, type PortWithHome, pinAt } from '../connection/home-node.ts'
+import type { DialLink, DialNext } from '../connection/driver.ts'
+import { dialMember, type EmbeddedPort } from '../connection/home-node.ts'
 import type { Keepalive } from '../connection/keepalive-contract.ts'
 import { KeptLocks } from '../lock/kept-locks.ts'
 import type { ClusterOptions, LeavingNode } from '../session/cluster-options.ts'
@@ -77,9 +75,9 @@ export class SessionManager implements SessionHost {
   /** The ended sessions whose locks stay for running work. */
   #ending: readonly Session[] = []
   #options: ClusterOptions
-  #dialBranch: DialBranch | undefined
+  #dialLink: DialLink | undefined
   readonly #clock: SessionClock
-  readonly #drivers = new WeakMap<Member, Session>()
+  readonly #drivers = new WeakMap<RoutedSession, Session>()
   readonly #closing = new AbortController()
   /** A pause between dials ends with its timer, even if the program's own clock stands still. */
   readonly #alarm = createAlarm(
@@ -100,10 +98,10 @@ export class SessionManager implements SessionHost {
   #turnSince: Instant | undefined
   #isRunning = false
 
-  constructor(options: ClusterOptions, dialBranch?: DialBranch) {
+  constructor(options: ClusterOptions, dialLink?: DialLink) {
     const { reconnect = true, onCallbackError = warnOfCallback } = options
     this.#options = options
-    this.#dialBranch = dialBranch
+    this.#dialLink = dialLink
     this.#clock = options.clock ?? systemClock()
     this.reconnect = reconnect
     this.reporter = new TaskReporter(this, options)
@@ -113,15 +111,14 @@ export class SessionManager implements SessionHost {
     this.machine = new ProgramMachine({
       reconnect,
       addresses: () => (this.#options.portsMax ?? 1) + (this.#options.others?.tokens.size ?? 0),
-      hasBranches: (primary) => (this.#dialBranch ?? this.#homeOf(primary)) !== undefined,
     })
     this.machine.scheduler.onTurn(CHUNK_SIZE)
   }
 
   /** For a client that learns from its settings how to dial, before its first session. */
-  configure(options: ClusterOptions, dialBranch: DialBranch | undefined): void {
+  configure(options: ClusterOptions, dialLink: DialLink | undefined): void {
     this.#options = options
-    this.#dialBranch = dialBranch
+    this.#dialLink = dialLink
   }
 
   keepalive(): Keepalive | undefined {
@@ -143,12 +140,6 @@ export class SessionManager implements SessionHost {
   /** The open connections no longer keep the process alive. */
   unref(): void {
     for (const session of [...this.sessions, ...this.#ending]) session.unref()
-  }
-
-  /** The session for a request that may use a branch. */
-  route(resource: ResourceName): Session | undefined {
-    const member = this.machine.branches?.sessionFor(resource, this.#clock.now())
-    return member ? this.#drivers.get(member) : this.present
   }
 
   async openFirst(signal: AbortSignal | undefined): Promise<void> {
@@ -181,12 +172,12 @@ export class SessionManager implements SessionHost {
   }
 
   async #until(
-    pick: () => Member | undefined,
+    pick: () => RoutedSession | undefined,
     signal: AbortSignal | undefined,
     retries = false,
   ): Promise<Session> {
-    for (let member = pick(); ; member = pick()) {
-      if (member !== undefined) return this.#drivers.get(member) as Session
+    for (let machine = pick(); ; machine = pick()) {
+      if (machine !== undefined) return this.#drivers.get(machine) as Session
       if (this.machine.ended !== undefined) throw new SessionClosedError(this.machine.ended)
       this.#want()
       this.#nextReview ??= Promise.withResolvers()
@@ -250,7 +241,7 @@ export class SessionManager implements SessionHost {
     if (this.#calls === 0) this.keepAlive()
   }
 
-  /** Pings from within a long loop of calls: see C8 in `moves.md`. */
+  /** Pings from within a long loop of calls: see C8 in `failover.md`. */
   keepAlive(): void {
     const now = this.#clock.now()
     if (this.#turnSince === undefined)
@@ -261,16 +252,10 @@ export class SessionManager implements SessionHost {
     if (now - this.#turnSince >= LONG_LOOP_MS) for (const one of this.sessions) one.onLongLoop(now)
   }
 
-  afterCalls(
-    scope: Partial<ResourceName>,
-    own?: Session,
-    first?: (now: Instant) => void,
-  ): Promise<void> {
+  afterCalls(scope: Partial<ResourceName>, own?: Session): Promise<void> {
     return new Promise((resolve) => {
-      const begin = (now: Instant): void => {
-        first?.(now)
+      const begin = (): void =>
         this.machine.scheduler.barrier(scope, own?.machine.failover.sender, resolve)
-      }
       if (this.takeTurn('bound')) this.step(begin)
       else this.note({ begin }, 'bound')
     })
@@ -288,8 +273,6 @@ export class SessionManager implements SessionHost {
 
   step(input: (now: Instant) => void): void {
     const now = this.#clock.now()
-    // After a block, the review must not judge by a lease that the node's thread has renewed since.
-    for (const session of this.sessions) if (session.port.readNews) session.refreshLease(now)
     input(now)
     this.machine.review(now)
     this.run()
@@ -309,7 +292,7 @@ export class SessionManager implements SessionHost {
 
   /** Returns false when nothing is left to do. */
   #runOne(): boolean {
-    const { outputs, scheduler, steps } = this.machine
+    const { outputs, scheduler } = this.machine
     for (const session of this.sessions) {
       if (session.machine.outputs.length === 0) continue
       session.executeAll()
@@ -325,13 +308,12 @@ export class SessionManager implements SessionHost {
     if (!call) return outputs.length > 0
     this.#spend(call.weight ?? 1)
     call.begin(this.#clock.now())
-    if (steps.length > 0) this.machine.review(this.#clock.now())
     return true
   }
 
   #execute(output: ProgramOutput): void {
     if (output.kind === 'chosen') void this.#prepare(this.#drivers.get(output.session) as Session)
-    else if (output.kind === 'dial') this.#dialing = this.#open(output.target)
+    else if (output.kind === 'dial') this.#dialing = this.#open()
     else if (output.kind === 'failed') {
       const error = 'end' in output ? new SessionClosedError(output.end) : output.error
       this.#lastFailure = { error }
@@ -349,52 +331,33 @@ export class SessionManager implements SessionHost {
     }
   }
 
-  async #open(target: BranchTarget | undefined): Promise<void> {
-    const { signal } = this.#closing
-    const home = target && this.#homeOf(target.of.primary)
-    const branch =
-      target &&
-      (home
-        ? dialMember(home, target.node, signal)
-        : this.#dialBranch?.(target.node, target.status, signal))
-    await (branch ?? this.#dial(signal))
-      .then((port) => this.#drive(port, target))
-      .catch((error: unknown) => this.step((now) => this.machine.onNotDialed(error, target, now)))
+  async #open(): Promise<void> {
+    await this.#dial(this.#closing.signal)
+      .then((port) => this.#drive(port))
+      .catch((error: unknown) =>
+        this.step((now) => this.machine.primary.onNotDialed({ error }, now)),
+      )
   }
 
-  /** `reconnect: false` and a limit on pending calls each imply a single connection. */
-  #homeOf(primary: Member): HomeNode | undefined {
-    const staysOnOne = !this.reconnect || this.#options.limits?.pendingCallsMax !== undefined
-    const port: PortWithHome | undefined = this.#drivers.get(primary)?.port
-    return staysOnOne ? undefined : port?.home
+  /** An embedded session fails over only to get back the locks of its links, and only at its own node. */
+  #dialsOf({
+    isEmbedded,
+    shortcut,
+    reach,
+  }: EmbeddedPort): Pick<SessionOptions, 'dial' | 'dialLink'> {
+    if (!this.reconnect) return {}
+    if (!isEmbedded && !shortcut) return { dial: this.#dial, dialLink: this.#dialLink }
+    // A limit on pending calls implies a single connection.
+    if (reach === undefined || this.#options.limits?.pendingCallsMax !== undefined) return {}
+    const dialLink: DialLink = async (node, _, signal) => dialMember(await reach(node), signal)
+    return { dial: this.#dial, dialLink }
   }
 
-  /** The branch of an embedded program fails over only to the program's own node. */
-  #pinned(port: SessionPort, { of }: BranchTarget): Pick<SessionOptions<Member>, 'dial' | 'pin'> {
-    const [home, primary] = [this.#homeOf(of.primary), this.#drivers.get(of.primary)]
-    if (home === undefined || primary === undefined) return {}
-    const keepalive = pinAt(home, port.incarnation ?? '')
-    return { dial: () => home.openPort(), pin: { primary, keepalive } }
-  }
-
-  #drive(port: SessionPort, target: BranchTarget | undefined): void {
+  #drive(port: SessionPort): void {
     const { name, limits } = this.#options
-    // An embedded node dies with the program.
-    const staysOnPort = port.isEmbedded || port.shortcut
-    const dial = this.reconnect && !staysOnPort ? this.#dial : undefined
-    const create = (options: RoutedOptions): Member => this.machine.onDialed(options, target)
-    const session = new Session(
-      {
-        port,
-        dial,
-        clock: this.#clock,
-        name,
-        limits: clientLimits(limits),
-        create,
-        ...(target && this.#pinned(port, target)),
-      },
-      this,
-    )
+    const create = (options: RoutedOptions): RoutedSession => this.machine.onDialed(options)
+    const given = { port, clock: this.#clock, name, limits: clientLimits(limits), create }
+    const session = new Session({ ...given, ...this.#dialsOf(port) }, this)
     this.#drivers.set(session.machine, session)
     this.sessions = [...this.sessions, session]
     session.onEnd(() => {
@@ -404,7 +367,7 @@ export class SessionManager implements SessionHost {
     // The machine handles a session that ends before it opens.
     session
       .begin()
-      .then(() => (target ? undefined : this.learn(session)))
+      .then(() => this.learn(session))
       .catch(() => undefined)
   }
 

@@ -17,7 +17,6 @@ import {
   createRoutedSession,
   type Opened,
   type OwnCall,
-  type RoutedSession,
   type SessionEnd,
   type SessionPort,
 } from '@holdfast/session/internal'
@@ -53,7 +52,9 @@ export type RawEvent = Exclude<
       | 'replay'
       | 'resumed'
       | 'registered'
-      | 'recall'
+      | 'route-lost'
+      | 'reopened'
+      | 'staying'
       | 'moved'
   }
 >
@@ -103,7 +104,7 @@ export async function openRawSession(options: RawSessionOptions): Promise<RawSes
   return session
 }
 
-class ToolSession extends SessionDriver<RoutedSession> implements RawSession {
+class ToolSession extends SessionDriver implements RawSession {
   readonly #options: RawSessionOptions
   /** Events that came during `send`. The tool gets them after it has the number of its call. */
   #early: SessionOutput[] | undefined

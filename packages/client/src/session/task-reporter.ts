@@ -4,7 +4,7 @@
  */
 import { type TaskWait, taskLimits } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
-import { type AskedOfLock, firstSecretIn, type Member } from '@holdfast/session/internal'
+import type { AskedOfLock, RoutedSession } from '@holdfast/session/internal'
 import { clearTimeout, setTimeout } from '@holdfast/transport/timers'
 import type { ClusterOptions } from './cluster-options.ts'
 import {
@@ -26,7 +26,7 @@ interface Thread extends Pick<Task, 'inferredSince'> {
 
 interface Host {
   readonly tasks: RunningTasks
-  readonly sessions: readonly { readonly machine: Member }[]
+  readonly sessions: readonly { readonly machine: RoutedSession }[]
   step(input: (now: Instant) => void): void
 }
 
@@ -65,7 +65,7 @@ const NO_STATE: SessionState = { sentTotal: 0, round: [], chosen: [], reports: n
 export class TaskReporter {
   readonly #host: Host
   readonly #mayFail: boolean
-  readonly #states = new WeakMap<Member, SessionState>()
+  readonly #states = new WeakMap<RoutedSession, SessionState>()
   /** The locks of each task, during a poll. */
   readonly #locks = new Map<Task, readonly Held[]>()
   #timer: NodeJS.Timeout | undefined
@@ -101,14 +101,14 @@ export class TaskReporter {
     const all = await Promise.all(this.#host.sessions.map(({ machine }) => this.#read(machine)))
     this.#locks.clear()
     if (all.every(({ news }) => news.length === 0)) return
-    // The locks may be in any session, so each one tells its node.
-    const tasksOf = oldestSecretOf(all.map(({ session }) => session))
     this.#host.step((now) => {
-      for (const { session, news } of all) session.reportTasks(news, now, tasksOf)
+      for (const { session, news } of all) session.reportTasks(news, now)
     })
   }
 
-  async #read(session: Member): Promise<{ session: Member; news: readonly TaskWait[] }> {
+  async #read(
+    session: RoutedSession,
+  ): Promise<{ session: RoutedSession; news: readonly TaskWait[] }> {
     const last = this.#states.get(session) ?? NO_STATE
     const { calls } = session.ledger
     const plan = nextPlan(session, last)
@@ -162,14 +162,6 @@ export class TaskReporter {
   }
 }
 
-/** Present while a retired session with locks lives beside its successor. A branch counts as its primary session. */
-function oldestSecretOf(sessions: readonly Member[]): string | undefined {
-  const secrets = sessions
-    .flatMap(({ ended, options }) => (ended ? [] : (options.offer?.secret ?? [])))
-    .map((secret) => firstSecretIn(secret) ?? secret)
-  return new Set(secrets).size > 1 ? secrets[0] : undefined
-}
-
 function heldByThread({ holds, inferredSince }: Thread): Blocked<Held> {
   const held = holds.map((number) => ({ number, isBlocking: true }))
   return inferredSince === undefined
@@ -182,7 +174,7 @@ function isSame({ holds, proven }: TaskWait, known: TaskWait | undefined): boole
 }
 
 /** Lists the session's calls only once per round, so that a backlog does not make each poll longer. */
-function nextPlan({ ledger }: Member, last: Plan): Plan {
+function nextPlan({ ledger }: RoutedSession, last: Plan): Plan {
   const { calls, sentTotal } = ledger
   const goesOn = last.round.length > 0 && last.round.length <= 2 * calls.size
   const round = goesOn && calls.size > TRACES_MAX ? last.round : [...calls.each()]

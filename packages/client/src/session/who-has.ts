@@ -79,7 +79,7 @@ export function textOfWaiter(
 }
 
 function isOwn(held: LockReport, { own, session }: BlockedCall): boolean {
-  return held.lock === own && `${held.node}/${held.session}` === session.opened.session
+  return held.lock === own && session.machine.names.includes(`${held.node}/${held.session}`)
 }
 
 export function blocks(held: LockReport, blocked: BlockedCall): boolean {

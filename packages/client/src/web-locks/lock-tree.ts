@@ -14,6 +14,7 @@
 
 import { recipeLabels } from '@holdfast/lock-engine/internal'
 import type { LockReport } from '@holdfast/session/internal'
+import { AT_HOME } from '../lockspace/acquire.ts'
 import { clearInterval, delay, setInterval } from '@holdfast/transport/timers'
 import {
   CallRefusedError,
@@ -28,7 +29,6 @@ import { isNoNodeUp, SEARCH_PAUSE_MS } from '../base/retry.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
-import { IN_FIRST_SESSION } from '../lockspace/acquire.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { incompleteError } from '../session/lists.ts'
 import { WITHOUT_HOLDER } from '../session/verdict.ts'
@@ -196,7 +196,7 @@ export class LockTree {
         noQueue: true,
         label,
         // A `clientId` names the session that operators see.
-        ...{ [IN_FIRST_SESSION]: true },
+        ...{ [AT_HOME]: true },
       })
       root.signal.addEventListener('abort', () => this.#leaveRoot())
       return root

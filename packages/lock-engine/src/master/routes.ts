@@ -49,7 +49,8 @@ export class Routes<Copy> {
     const route = { id, number, copies: new NumberMap<Copy>(), isOutdated: false, isOver: false }
     sessions.set(session, route)
     const all = [route, ...(this.#byId.get(id) ?? [])].sort((a, b) => b.number - a.number)
-    for (const lower of all.slice(1)) lower.isOutdated = true
+    // The links of a route have its number, too.
+    for (const one of all) one.isOutdated ||= one.number < (all[0]?.number ?? 0)
     this.#byId.set(id, all)
   }
 

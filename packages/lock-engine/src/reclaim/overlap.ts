@@ -4,7 +4,7 @@
  * A replay must have the same outcome as the original call. The new node validates it against the client's
  * lock list, but the previous node may have seen the effect of an earlier, overlapping call. For example, a
  * second conversion is refused while the first is pending, but accepted once that is granted. Clients
- * must serialize such calls (C5 in `moves.md`). Otherwise the original outcome is unknown,
+ * must serialize such calls (C5 in `failover.md`). Otherwise the original outcome is unknown,
  * so the session must end.
  */
 

@@ -1,6 +1,6 @@
 /**
  * The note `noExtensions` of a store's view, which spares a restart of all nodes the wait for the session timeout
- * (T8 in `packages/session/docs/moves.md`).
+ * (T8 in `packages/session/docs/failover.md`).
  *
  * Invariant: while the newest view has the note, no client relies on an extended session lease. Each member of such a
  * view has published `NO_EXTENSIONS`, and so promises to grant none until it has installed a view without the note.

@@ -129,6 +129,8 @@ const isTaskWait = isShape<TaskWait>(
   { proven: isCount },
 )
 
+const isIncarnation = isText(128)
+
 const calls: Shapes<SessionCall> = {
   request: [
     { ...numbers, ...params, resource: isResource, mode: isMode, useValue: isFlag, notify: isFlag },
@@ -200,6 +202,7 @@ const calls: Shapes<SessionCall> = {
       ),
       tasks: isListOf(isTaskWait, taskLimits.perMessageMax),
       tasksOf: isSecret,
+      links: isListOf(isIncarnation, 64),
     },
   ],
   reserve: [
@@ -218,11 +221,16 @@ const calls: Shapes<SessionCall> = {
   close: [{ call: isCount }, { isLoss: isFlag }],
   ticket: [{ call: isCount, outliveMs: isMillis }, { ticket: isSecret }],
   spare: [{ call: isCount }, {}],
+  reopen: [{ call: isCount }, {}],
+  link: [
+    { call: isCount, secret: isSecret, route: isCount, home: isIncarnation, host: isIncarnation },
+    {},
+  ],
   attach: [
     { call: isCount, secret: isSecret, route: isCount, locks: isCount, outliveMs: isMillis },
     {},
   ],
-  confirm: [{ call: isCount }, { entries: isCount }],
+  confirm: [{ call: isCount }, { entries: isCount, leaseMs: isMillis }],
   reclaim: [
     {
       call: isCount,

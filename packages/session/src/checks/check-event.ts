@@ -16,6 +16,7 @@ import type {
   AwaitedSession,
   AwaitedSessions,
   Impairment,
+  LinkTarget,
   LockCounts,
   LockName,
   LockReport,
@@ -255,6 +256,8 @@ const isNodeList = isListOf(isUint(), 1_024)
 /** A lease of zero would make the client ping without a pause. */
 const isLease: Check<number> = (value) => isMillis(value) && (value as number) >= 1
 
+const share = { id: isUint(), weight: isUint(1_000) }
+
 const check = isUnion<SessionEvent>({
   opened: [{ session: isName, leaseMs: isLease, node: isName }, {}],
   completion: [
@@ -284,7 +287,9 @@ const check = isUnion<SessionEvent>({
   saved: [{ call: isUint(), keptMs: isMillis }, { outlives: isFlag }],
   attached: [{ id: isName, saves: isFlag, hasOthers: isFlag }, {}],
   registered: [{}, {}],
-  recall: [{ secret: isName }, {}],
+  'route-lost': [{}, {}],
+  reopened: [{}, {}],
+  staying: [{}, {}],
   replay: [{}, {}],
   resumed: [{}, {}],
   moving: [{}, { doubts: isListOf(isUint(), 1_024) }],
@@ -323,7 +328,8 @@ const check = isUnion<SessionEvent>({
     {
       status: isStatus,
       reserves: isFlag,
-      directory: isListOf(isShape<Share>({ id: isUint(), weight: isUint(1_000) }, {}), 1_024),
+      linkTargets: isListOf(isShape<LinkTarget>({ ...share, incarnation: isName }, {}), 1_024),
+      directory: isListOf(isShape<Omit<LinkTarget, 'incarnation'>>(share, {}), 1_024),
       sessions: isListOf(isSession, 1_024),
       locks: isListOf(isLock, 1_024),
       next: isText(2_048),
@@ -334,7 +340,6 @@ const check = isUnion<SessionEvent>({
   closed: [{ reason: isEnding }, { detail: isReason, keptMs: isMillis }],
 })
 
-type Share = { readonly id: number; readonly weight: number }
 type Ending = Extract<SessionEvent, { readonly kind: 'closed' }>['reason']
 type SpaceOutcome = Extract<SessionEvent, { readonly kind: 'space' }>['outcome']
 type Phase = Extract<SessionEvent, { readonly kind: 'recovery' }>['phase']

@@ -11,7 +11,7 @@ import type {
   LockListener,
   Opened,
   RecoveryEvent,
-  StandInNews,
+  LeaseNews,
 } from './session-types.ts'
 
 /** An input to the session state machine. */
@@ -25,7 +25,7 @@ export type SessionInput =
   | { readonly kind: 'clock-jumped'; readonly lostMs?: Millis }
   | { readonly kind: 'close' }
   /** A lease update from the port. Must precede all other inputs, because the program may have stalled. */
-  | { readonly kind: 'heard'; readonly news: StandInNews }
+  | { readonly kind: 'heard'; readonly news: LeaseNews }
 
 /** An action for the caller to perform, or an event for the program. */
 export type SessionOutput =

@@ -3,7 +3,6 @@
  */
 import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '../model/messages.ts'
-import type { StandInNews } from './session-types.ts'
 
 /** The fields of a request that a node can grant synchronously. */
 export type PlainRequest = Pick<
@@ -43,11 +42,6 @@ export interface SessionPort {
   readonly shortcut?: Shortcut
   /** True when the node runs in this process, so the session has no other node. `shortcut` implies it. */
   readonly isEmbedded?: boolean
-  /**
-   * Returns the keepalive thread's lease updates since the last call, converted to the clock of `now`.
-   * Present only when the node runs in another thread of this process.
-   */
-  readNews?(now: Instant): Iterable<StandInNews>
   /** False for a connection on loopback, without a tunnel or a proxy. */
   readonly mayBreak?: boolean
   /** The address that was dialed, if any. */

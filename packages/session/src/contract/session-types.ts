@@ -57,17 +57,20 @@ export interface AskedOfNode {
 export type Asked = AskedOfLock | AskedOfNode
 
 /**
- * A lease update: what a session's port has sent or received on its program's behalf. Times are on the
+ * A lease update: what the keepalive thread has sent or received on its program's behalf. Times are on the
  * program's clock.
  */
-export type StandInNews =
+export type LeaseNews =
   | { readonly kind: 'asked'; readonly at: Instant }
-  /** `at`: when the ping was sent. */
-  | { readonly kind: 'answered'; readonly at: Instant; readonly authorityMs: Millis }
+  /** `at`: when the ping was sent. `isNewRoute`: the session has failed over. */
+  | {
+      readonly kind: 'answered'
+      readonly at: Instant
+      readonly authorityMs: Millis
+      readonly isNewRoute?: true
+    }
   /** The session timeout has extended the lease of the ping at `at` to `forMs`. */
   | { readonly kind: 'extended'; readonly at: Instant; readonly forMs: Millis }
-  /** The session has failed over. Only this lease counts from now on, even if an earlier one is longer. */
-  | { readonly kind: 'moved'; readonly at: Instant; readonly authorityMs: Millis }
   /**
    * The connection has closed. This becomes the reason for the loss, unless the session fails over in time.
    */

@@ -37,6 +37,8 @@ export class PeerVersion {
       this.#isDue = true
       if (offerIn(call.ticket) === undefined) this.refusal ??= olderPeer('the client')
     }
+    // Only a client of version 9 has these calls. It may not have named its version yet.
+    if (call.kind === 'reopen' || call.kind === 'link') this.#hear('the client', 9)
     if (call.kind !== 'ping' && call.kind !== 'query') return
     if (call.version !== undefined || (call.kind === 'ping' && this.#isDue))
       this.#hear('the client', call.version)
@@ -58,7 +60,7 @@ export class PeerVersion {
 
   /** The events as the node sends them. */
   eventsFor(given: readonly SessionEvent[]): readonly SessionEvent[] {
-    const events = (this.#version ?? VERSION_MIN) < 9 ? given.map(inVersion8) : given
+    const events = (this.#version ?? VERSION_MIN) < 9 ? given.flatMap(inVersion8) : given
     if (this.#hasGreeted) return events
     const at = events.findIndex(({ kind }) => kind === 'opened')
     this.#hasGreeted = at >= 0
@@ -72,8 +74,9 @@ export class PeerVersion {
 }
 
 /** A client of 0.5.0 would end the connection at a field that it does not know. */
-function inVersion8(event: SessionEvent): SessionEvent {
-  if (event.kind !== 'pong' || event.epoch === undefined) return event
-  const { epoch: _, ...pong } = event
-  return pong
+function inVersion8(event: SessionEvent): SessionEvent | readonly never[] {
+  if (event.kind === 'route-lost' || event.kind === 'staying') return []
+  if (event.kind !== 'pong' && event.kind !== 'report') return event
+  const { epoch: _, linkTargets: __, ...known }: Record<string, unknown> = event
+  return known as SessionEvent
 }

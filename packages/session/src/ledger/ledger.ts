@@ -18,6 +18,7 @@ import type { LockCall, PlainCall, SessionEvent } from '../model/messages.ts'
 import { answersTo, endedLost, endedWithSession, isOfLock, withoutNoted } from './completions.ts'
 import {
   applyParams,
+  type Carrier,
   isFirstCall,
   isGranted,
   isOfParty,
@@ -44,8 +45,8 @@ export class OpenCall {
   /** `queued`: the call is waiting in a queue at its master. */
   state: 'unsent' | 'sent' | 'queued' | 'ended' = 'unsent'
   place: { readonly place: number; readonly since: Instant } | undefined
-  /** True for a call that was made during the present pause of its lockspace. */
-  isPaused = false
+  /** The link that carries it. Absent for the home. */
+  sender: Carrier | undefined
   /** Why the machine keeps the call from waiting. Unless it is granted, it ends with `deadlock`. */
   deadlock?: string
   /** Its place among the sent calls. */

@@ -1,5 +1,5 @@
 /**
- * Keeps a copy of the ledger where the keepalive thread can read it, as a log of changes (C10 in `moves.md`).
+ * Keeps a copy of the ledger where the keepalive thread can read it, as a log of changes (C10 in `failover.md`).
  *
  * Invariant: the copy has each lock that the program relies on, and each sent call that may change one. So a replay
  * of it is a replay by this client, whose answers get lost. It leaves out two kinds of calls that are frequent, and

@@ -1,13 +1,12 @@
 /**
- * The one place where the calls of a program wait, for all its sessions. A call waits for capacity in a lane, and for
+ * The one place where the calls of a program wait. A call waits for capacity in a lane, and for
  * earlier calls in the queue of its tree. So an unresponsive master delays no other name.
  *
- * Invariants, with their proof in `../../docs/moves.md`:
+ * Invariants, with their proof in `../../docs/failover.md`:
  *
- * - U1: All unsettled calls on one tree belong to one session. A call is *settled* once it is answered, or
+ * - U1: All unsettled calls on one tree use one link, or the home. A call is *settled* once it is answered, or
  *   queued at its master. Otherwise a `tryAcquire` could overtake the program's unlock, and be denied by that lock.
- * - U2: A node may answer a down-conversion before the master has it. So another session's next call waits for a flush.
- * - U4: While a lockspace is paused, no session sends a later call on its locks.
+ * - U2: A node may answer a down-conversion before the master has it. So the next call on another link waits for a flush.
  * - C5: A call obeys `send-rules.ts`. A request also waits until a `leave-space` of its lockspace is answered,
  *   because a failover would replay that call, and free the later lock.
  */
@@ -40,8 +39,7 @@ export class Scheduler {
   readonly #trees = new Trees()
   /** The trees whose first waiter may have its turn. */
   readonly #due = new Set<Tree>()
-  readonly #paused = new Set<string>()
-  /** The session of the last conversion on each tree. The newer table replaces the older one from time to time. */
+  /** The sender of the last conversion on each tree. The newer table replaces the older one from time to time. */
   #converted: readonly [Converted, Converted] = [new Map(), new Map()]
   #convertedSince: Instant = 0
   #isShared = false
@@ -52,7 +50,7 @@ export class Scheduler {
     this.#isCrowded = isCrowded
   }
 
-  /** Applies U1 to the session from now on, and to these calls that it has sent. */
+  /** Applies U1 to the sender from now on, and to these calls that it has sent. */
   share(sender: Sender, sent: readonly OpenCall[]): void {
     if (sender.isShared) return
     sender.isShared = true
@@ -105,13 +103,14 @@ export class Scheduler {
     const { call } = open.asked
     const root = open.lock && rootOf(open.lock)
     const tree = root && (sender.isShared ? this.#trees.ensure(root) : this.#trees.find(root))
-    if (root && this.#paused.size > 0) open.isPaused = this.#paused.has(root.space) // U4
     if (call.kind === 'leave-space') this.#admitBuiltCalls(now)
     const isNew = call.call !== this.#admitted && open.lock?.state === 'asked' && isFirstCall(call)
     const isNext = sender.arrivals.length === 0 && sender.sink.isOpen
     if (isNew && !this.mayBegin('bound', true)) this.#wait(sender, open, 'admission', now)
     else if (!isNext || tree?.first || !this.#trySend(sender, open, tree, now))
       this.#wait(sender, open, isNext && root ? undefined : 'sink', now)
+    // The call may wait for a flush, which has still to be sent.
+    if (this.#due.size > 0) this.runDue(now)
   }
 
   #wait(sender: Sender, open: OpenCall, awaits: WaitingCall['awaits'], now: Instant): void {
@@ -140,8 +139,7 @@ export class Scheduler {
 
   /** For a call of the machine itself. Waiting calls may depend on it, so it goes before them. */
   putFirst(sender: Sender, open: OpenCall): void {
-    const root = open.lock && rootOf(open.lock)
-    const tree = root ? this.#trees.ensure(root) : new Tree({ space: '', name: '' })
+    const tree = new Tree({ space: '', name: '' })
     tree.addFirst(new WaitingCall(sender, open, this.#now))
     this.#due.add(tree)
   }
@@ -163,7 +161,7 @@ export class Scheduler {
     if (tree !== undefined) this.#release(tree, Number(sender.isShared && was === 'sent'))
   }
 
-  /** Sends what may be sent. Call this after each input of that session. */
+  /** Sends what may be sent. Call this after each input of that sender. */
   run(sender: Sender, now: Instant): void {
     const { arrivals, stalled, sink } = sender
     this.#now = now
@@ -225,8 +223,8 @@ export class Scheduler {
     const { lock, asked } = open
     if (lock === undefined) return open.state === 'ended' || this.#trySendPlain(sender, open, now)
     const shared = sender.isShared ? tree : undefined
-    if (open.isPaused || (shared && this.#waitsForOthers(shared, sender))) return false
-    const turn = turnOf(asked.call as LockCall, lock, sender.sink.canMove)
+    if (shared && this.#waitsForOthers(shared, sender, now)) return false
+    const turn = turnOf(asked.call as LockCall, lock, sender.sink.canFailOver)
     if (turn === 'later' || (sender.leaves.size > 0 && isBehindLeave(sender, open))) return false
     if (turn !== 'now') {
       sender.sink.complete(turn, now)
@@ -243,25 +241,25 @@ export class Scheduler {
     const { call } = open.asked
     if (call.kind === 'leave-space') {
       const isEarlier = (one: Waiter): boolean =>
-        one.sender === sender && one.open !== undefined && !one.awaits && !one.open.isPaused
+        one.sender === sender && one.open !== undefined && !one.awaits
       for (const tree of this.#trees.in(call.space)) if (tree.find(isEarlier)) return false
-      if (sender.sink.canMove) sender.leaves.set(open, call.space)
+      if (sender.sink.canFailOver) sender.leaves.set(open, call.space)
     }
     sender.sink.send(open, now)
     return true
   }
 
-  #waitsForOthers(tree: Tree, sender: Sender): boolean {
+  #waitsForOthers(tree: Tree, sender: Sender, now: Instant): boolean {
     if (isTaken(tree, sender)) return true // U1
     const [newer, older] = this.#converted
     if (newer.size + older.size === 0 || tree.unsettled > 0) return false
     const key = keyOf(tree.root)
-    const converter = newer.get(key) ?? older.get(key) ?? sender
+    const converter = (newer.get(key) ?? older.get(key) ?? sender).current
     if (converter === sender) return false
     newer.delete(key)
     older.delete(key)
     this.#occupy(tree, converter)
-    converter.hooks?.flush(tree.root, () => this.#release(tree, 1)) // U2
+    converter.hooks?.flush(tree.root, () => this.#release(tree, 1), now) // U2
     return true
   }
 
@@ -274,7 +272,7 @@ export class Scheduler {
   }
 
   #occupy(tree: Tree, sender: Sender): void {
-    invariant(tree.unsettled === 0 || tree.sender === sender, 'U1: one session at a time on a tree')
+    invariant(!isTaken(tree, sender), 'U1: one link at a time on a tree')
     tree.sender = sender
     tree.unsettled += 1
   }
@@ -287,7 +285,7 @@ export class Scheduler {
   }
 
   /**
-   * Puts a `Barrier` behind the calls on a tree, in a lockspace, or everywhere. Without branches it passes at once,
+   * Puts a `Barrier` behind the calls on a tree, in a lockspace, or everywhere. Without links it passes at once,
    * because one connection keeps the order. `onPassed` must give the machine no input.
    */
   barrier(
@@ -309,27 +307,10 @@ export class Scheduler {
     }
     pass()
   }
-
-  isPaused(space: string): boolean {
-    return this.#paused.has(space)
-  }
-
-  pause(space: string, now: Instant): void {
-    this.#admitBuiltCalls(now)
-    this.#paused.add(space)
-  }
-
-  resume(space: string): void {
-    this.#paused.delete(space)
-    for (const tree of this.#trees.in(space)) {
-      for (const { open } of tree) if (open) open.isPaused = false
-      this.#due.add(tree)
-    }
-  }
 }
 
 function isTaken(tree: Tree, sender: Sender | undefined): boolean {
-  return tree.unsettled > 0 && tree.sender !== sender
+  return tree.unsettled > 0 && tree.sender?.current !== sender
 }
 
 function isBehindLeave({ leaves }: Sender, { asked: { call } }: OpenCall): boolean {

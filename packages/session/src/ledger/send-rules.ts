@@ -37,14 +37,14 @@ export type Turn = 'now' | 'later' | CompletionEvent
  * A session without failover receives no queue positions, and replays nothing. Its calls wait only for a
  * subtree unlock or a down-conversion.
  */
-export function turnOf(call: LockCall, lock: SessionLock, canMove: boolean): Turn {
+export function turnOf(call: LockCall, lock: SessionLock, canFailOver: boolean): Turn {
   if (call.kind === 'cancel') return 'now'
   if (isBelowUnlock(lock)) return 'later'
-  if (call.kind === 'unlock' && isWrite(call)) return turnOfWrite(call, lock, canMove)
+  if (call.kind === 'unlock' && isWrite(call)) return turnOfWrite(call, lock, canFailOver)
   // A forced unlock joins the unlock for which it has waited.
   if (lock.state === 'gone' && call.kind === 'unlock' && call.force === true)
     return { kind: 'completion', call: call.call, lock: call.lock, outcome: 'unlocked' }
-  if (!canMove) return turnWithoutFailover(call, lock)
+  if (!canFailOver) return turnWithoutFailover(call, lock)
   if (isFirstCall(call)) return turnOfRequest(call, lock)
   if (call.kind === 'unlock' && !isGranted(lock) && call.orphan !== true) return 'now'
   if (lock.inFlight > 0) return 'later'
@@ -91,10 +91,10 @@ function isWrite({ value, invalidate, subtree, orphan }: Unlock): boolean {
   return (value !== undefined || invalidate === true) && subtree === undefined && orphan !== true
 }
 
-function turnOfWrite(call: Unlock, lock: SessionLock, canMove: boolean): Turn {
+function turnOfWrite(call: Unlock, lock: SessionLock, canFailOver: boolean): Turn {
   if (lock.state === 'gone')
     return refusal(call, lock, `there is no lock ${call.lock} in this session`)
-  if (!canMove) return 'now'
+  if (!canFailOver) return 'now'
   if (lock.inFlight > 0) return 'later'
   const queued = lock.links?.queued as FirstCall | Convert | undefined
   const from = { mode: queued === undefined || isGranted(lock) ? modeOf(lock) : queued.mode }

@@ -16,6 +16,11 @@ const ALONE = 16
 /** The keepalive thread's copy of the ledger has the lock. */
 export const MIRRORED = 32
 
+/** What the ledger knows of the scheduler's `Sender`. */
+export interface Carrier {
+  readonly current: Carrier
+}
+
 export class SessionLock {
   readonly resource: ResourceName
   readonly listener: LockListener | undefined
@@ -33,11 +38,14 @@ export class SessionLock {
   /** How many calls on this lock and its descendants have been sent, but neither answered nor queued. */
   inFlight = 0
   links: LockLinks | undefined
+  /** The link that carries its calls. Absent for the home. */
+  sender: Carrier | undefined
 
   constructor(resource: ResourceName, listener: LockListener | undefined, parent?: SessionLock) {
     this.resource = resource
     this.listener = listener
     this.links = parent && newLinks(parent)
+    this.sender = parent?.sender
   }
 }
 

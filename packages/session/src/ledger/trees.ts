@@ -2,31 +2,35 @@
 import type { Instant } from '@holdfast/primitives'
 import { BusyMap, Fifo, Queue, type Queued } from '@holdfast/primitives/internal'
 import type { AskedOfLock, CompletionEvent } from '../contract/session-types.ts'
-import type { ResourceName } from '../model/messages.ts'
+import type { ResourceName, SessionCall } from '../model/messages.ts'
 import type { Pending } from './lanes.ts'
 import type { OpenCall } from './ledger.ts'
 
-/** Carries a session's calls to its node. */
+/** Carries calls to one node: the session's home, or that of a link. */
 export interface CallSink {
   /** False during a failover, and while the node has a full window of unread calls. */
   readonly isOpen: boolean
-  readonly canMove: boolean
+  /** False during a failover. */
+  readonly isServing: boolean
+  readonly canFailOver: boolean
   send(open: OpenCall, now: Instant): void
+  /** Sends a call that is not in the ledger. */
+  post(call: SessionCall): void
   flush(now: Instant): void
   /** Ends a call that was never sent. */
   complete(completion: CompletionEvent, now: Instant): void
 }
 
-/** What the scheduler needs from a branch, or from a session that may get branches. */
-interface BranchHooks {
-  /** Calls `onEnd` when the master of that tree has all that the session has sent, or the session has ended. */
-  flush(root: ResourceName, onEnd: () => void): void
+/** What the scheduler needs from a link, or from a home that may get links. */
+interface LinkHooks {
+  /** Calls `onEnd` when the master of that tree has all that the sender has sent, or the session has ended. */
+  flush(root: ResourceName, onEnd: () => void, now: Instant): void
   beforeChildCall(open: OpenCall, now: Instant): void
   /** A call has ended after a wait at its master. */
   onWaited(root: ResourceName, now: Instant): void
 }
 
-/** A session, as the scheduler sees it. */
+/** A home or a link, as the scheduler sees it. */
 export class Sender {
   readonly sink: CallSink
   /** The order of the calls that were made while the sink was closed, across all trees (C4). */
@@ -35,12 +39,22 @@ export class Sender {
   readonly stalled: Set<Tree> = new Set()
   /** The unanswered calls that leave a lockspace. */
   readonly leaves: Map<OpenCall, string> = new Map()
-  hooks: BranchHooks | undefined
-  /** False until there is a branch, so that a program without any counts nothing for U1. */
+  hooks: LinkHooks | undefined
+  /** False until there is a link, so that a program without any counts nothing for U1. */
   isShared = false
+  /** The sender that has this one's locks and calls: the home, once the link has ended. */
+  current: Sender = this
 
   constructor(sink: CallSink) {
     this.sink = sink
+  }
+
+  mergeInto(home: Sender): void {
+    this.current = home
+    for (let next = this.arrivals.take(); next; next = this.arrivals.take())
+      home.arrivals.push(next)
+    for (const tree of this.stalled) home.stalled.add(tree)
+    this.stalled.clear()
   }
 }
 
@@ -49,14 +63,18 @@ export class WaitingCall implements Pending, Queued<Waiter> {
   behind: Waiter | undefined
   /** What it waits for besides its tree. */
   awaits: 'admission' | 'sink' | undefined
-  readonly sender: Sender
   readonly open: OpenCall
+  readonly #sender: Sender
   readonly #since: Instant
 
   constructor(sender: Sender, open: OpenCall, now: Instant) {
-    this.sender = sender
+    this.#sender = sender
     this.open = open
     this.#since = Math.ceil(now)
+  }
+
+  get sender(): Sender {
+    return this.#sender.current
   }
 
   /** The call is admitted. Its node gets the time that is left. */

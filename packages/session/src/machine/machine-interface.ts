@@ -5,7 +5,7 @@ import type { SessionInput, SessionOutput } from '../contract/inputs-outputs.ts'
 import type { LockListener } from '../contract/session-types.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
 import type { SessionCall } from '../model/messages.ts'
-import type { ConnectionInput, ConnectionOutput, FailoverOptions } from '../route/types.ts'
+import type { ConnectionInput, ConnectionOutput, FailoverOptions } from '../failover/types.ts'
 
 /** A session as its program sees it. */
 export interface SessionMachine extends Machine<SessionInput, SessionOutput> {
@@ -55,8 +55,8 @@ export type RoutedOutput = SessionOutput | ConnectionOutput
 export interface RoutedOptions extends SessionMachineOptions, FailoverOptions {
   /** The call `introduce`, which each node gets first. */
   readonly introduction?: SessionCall
-  /** True when the node runs in the program's process. */
-  readonly isEmbedded?: boolean
+  /** Called after an input that may have changed whether the session can grant, or has ended it. */
+  readonly onChange?: (now: Instant) => void
   /** The wall clock minus the session's clock. Without it, pings are not aligned: see `nextPingAt`. */
   readonly wallOffsetMs?: Millis
 }

@@ -24,6 +24,7 @@ import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type { Asked, Event, LockListener, Opened } from '../contract/session-types.ts'
 import { endedLost, endedRefused, toEnd, whyRefused } from '../ledger/completions.ts'
 import type { Ledger } from '../ledger/ledger.ts'
+import type { Sender } from '../ledger/trees.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
 import {
   CLIENT_LIMITS,
@@ -34,9 +35,9 @@ import {
   REVOKED_MAX,
   TIMEOUT_MS_MAX,
 } from '../model/limits.ts'
-import type { SessionEvent, TaskReport } from '../model/messages.ts'
-import { FailoverManager } from '../route/failover.ts'
-import type { ConnectionOutput } from '../route/types.ts'
+import type { PingReport, SessionEvent } from '../model/messages.ts'
+import { FailoverManager } from '../failover/failover.ts'
+import { type ConnectionOutput, OWN_CALL } from '../failover/types.ts'
 import { Discards } from './discards.ts'
 import type {
   RoutedInput,
@@ -51,7 +52,8 @@ import { DelayedReleases, inUseAmong, withDescendants } from './revocation.ts'
 type Parked = Event<'completion' | 'blocking' | 'lost' | 'space'>
 
 /** The connection of a caller that has only one, and closes it by itself. */
-const ONLY = { connection: 0 }
+const ONLY = 0
+const ROUTINE = new Set(['call', 'completion', 'queued', 'blocking', 'heard'])
 const NOTHING: readonly RoutedOutput[] = []
 
 /** Creates a session that waits for the event `opened` of its node. */
@@ -74,7 +76,7 @@ export class RoutedSession {
   readonly #put = (output: RoutedOutput): void => void this.outputs.push(output)
   readonly failover: FailoverManager
   readonly ledger: Ledger
-  protected readonly discards: Discards
+  readonly #discards: Discards
   readonly #numbers: { last: number }
   readonly #releases = new DelayedReleases()
   outputs: RoutedOutput[] = []
@@ -92,10 +94,7 @@ export class RoutedSession {
   isLeaving = false
   /** The part of `isMoving` in which the session has left its node. A node that only leaves still answers. */
   isBetweenNodes = false
-  /** How often a failover has completed the calls that it cannot repeat, without their answers. */
-  settlements = 0
   isCrowded = false
-  isJoint = false
   #pingAt: Instant = 0
   #openedAt: Instant | undefined
   #lastUnlockAt: Instant = Number.NEGATIVE_INFINITY
@@ -108,13 +107,14 @@ export class RoutedSession {
     this.#numbers = options.numbers ?? { last: 0 }
     this.failover = new FailoverManager(options, {
       put: options.first === ONLY ? putPlain : this.#put,
-      emit: (output) => this.emit(output),
+      emit: (output) => this.#emit(output),
+      nextNumber: () => this.nextNumber(),
       handleEvent: (event, now) => this.#handleEvent(event, now),
       ping: (now) => this.#ping(now),
       onBroken: (detail) => this.#end({ reason: 'connection-lost', detail }),
     })
     this.ledger = this.failover.ledger
-    this.discards = new Discards(this.ledger, this.#put)
+    this.#discards = new Discards(this.ledger, this.#put)
     this.failover.begin(options.introduction)
   }
 
@@ -127,6 +127,8 @@ export class RoutedSession {
     if (!this.failover.enter(now)) this.#parked = []
     this.#handle(input, now)
     this.failover.leave(now)
+    const kind = input.kind === 'event' ? input.event.kind : input.kind
+    if (!ROUTINE.has(kind) || this.ended) this.options.onChange?.(now)
   }
 
   #handle(input: RoutedInput, now: Instant): void {
@@ -150,7 +152,7 @@ export class RoutedSession {
     const { kind } = input
     if ('connection' in input || kind === 'tick' || kind === 'not-dialed')
       this.failover.take(input, now)
-    else if (kind === 'event') this.failover.take({ ...input, connection: ONLY.connection }, now)
+    else if (kind === 'event') this.failover.take({ ...input, connection: ONLY }, now)
     else if (kind === 'disconnected') this.#end({ reason: 'connection-lost', detail: input.reason })
     else if (kind === 'clock-jumped') this.#onClockJumped(input.lostMs ?? Infinity, now)
     else if (kind === 'unused') this.#releases.onUnlocked(input.lock)
@@ -213,28 +215,37 @@ export class RoutedSession {
     this.failover.isBlocked = false
   }
 
-  /** Makes deadlock detection merge this session with its program's others. Each ping tells the node. */
-  join(now: Instant): void {
-    if (this.isJoint) return
-    this.isJoint = true
-    this.ledger.indexParty()
-    this.#ping(now)
+  /** Tells the nodes which calls tasks await. An empty list says that their locks may be at that node. */
+  reportTasks(waits: readonly TaskWait[], now: Instant): void {
+    const { failover, ledger } = this
+    const groups = Map.groupBy(waits, ({ call }) => failover.senderOf(ledger.calls.get(call)))
+    const report = (sender: Sender, ping: (report: PingReport) => void): void => {
+      const rest = groups.get(sender) ?? []
+      do ping({ tasks: rest.splice(0, taskLimits.perMessageMax) })
+      while (rest.length > 0)
+    }
+    report(failover.sender, (tasks) => this.#ping(now, tasks))
+    for (const { sender, conn } of failover.links?.recorded ?? [])
+      report(sender, (tasks) => conn.ping(now, OWN_CALL, tasks))
   }
 
-  /** Tells the node which calls tasks await. An empty list says that their locks may be in this session. */
-  reportTasks(waits: readonly TaskWait[], now: Instant, tasksOf?: string): void {
-    const rest = [...waits]
-    do
-      this.#ping(now, {
-        tasks: rest.splice(0, taskLimits.perMessageMax),
-        ...(tasksOf && { tasksOf }),
-      })
-    while (rest.length > 0)
+  /** The names by which operators know the session: at its home, and at each link's node. */
+  get names(): readonly string[] {
+    const links = this.failover.links?.recorded ?? []
+    return [this.opened, ...links.map(({ conn }) => conn.opened)].flatMap(
+      (one) => one?.session ?? [],
+    )
   }
 
-  /** Receives the ledger's outputs for the program. */
-  protected emit(output: SessionOutput): void {
-    this.outputs.push(output)
+  /** The name of the session at the node that holds this lock. */
+  nameOf(lock: number): string | undefined {
+    const sender = this.failover.senderOf(this.ledger.locks.get(lock))
+    const link = this.failover.links?.recorded.find((one) => one.sender === sender)
+    return (link?.conn.opened ?? this.opened)?.session
+  }
+
+  #emit(output: SessionOutput): void {
+    this.outputs.push(this.#discards.filter(output))
   }
 
   hold(lock: number, listener: LockListener): void {
@@ -263,26 +274,21 @@ export class RoutedSession {
   #onCall(asked: Asked, now: Instant): void {
     const { call } = asked
     const reason = whyRefused(call, this.ledger.calls.size, this.options.limits)
-    if (this.ended !== undefined) this.emit(endedLost(asked))
-    else if (reason !== undefined) this.emit(endedRefused(asked, reason))
+    if (this.ended !== undefined) this.#emit(endedLost(asked))
+    else if (reason !== undefined) this.#emit(endedRefused(asked, reason))
     else {
-      // In a paused lockspace, the program has checked the leave for all its sessions.
-      if (
-        call.kind === 'leave-space' &&
-        (call.force === 'discard' || this.failover.scheduler.isPaused(call.space))
-      )
-        this.discards.add(call)
+      if (call.kind === 'leave-space' && call.force === 'discard') this.#discards.add(call)
       if (call.kind === 'unlock') this.#lastUnlockAt = now
       this.failover.call(asked, now)
     }
   }
 
-  #ping(now: Instant, report?: TaskReport): void {
-    const { opened } = this.failover.conn
+  #ping(now: Instant, report?: PingReport): void {
+    const { opened, lease } = this.failover.conn
     if (opened === undefined || this.ended !== undefined) return
     const { limits, wallOffsetMs } = this.options
-    this.#pingAt = nextPingAt(now, pingInterval(opened.leaseMs, limits), wallOffsetMs)
-    this.failover.ping(this.nextNumber(), now, this.isJoint, report)
+    this.failover.ping(this.nextNumber(), now, report)
+    this.#pingAt = nextPingAt(now, pingInterval(opened.leaseMs, limits) * lease.pace, wallOffsetMs)
   }
 
   // --- events --------------------------------------------------------------------------------------
@@ -303,15 +309,17 @@ export class RoutedSession {
     const gone = withDescendants(this.ledger, event.locks)
     const inUse = inUseAmong(this.ledger, gone)
     const locks = [...gone].slice(0, REVOKED_MAX)
+    // The locks are of one tree, and so of one link.
+    const user = { sender: this.ledger.locks.get(event.locks[0] ?? 0)?.sender }
     this.ledger.revokeLocks(gone, event.detail)
     this.#releases.add({
       inUse,
       until: now + TIMEOUT_MS_MAX,
       // A replay must name each lock that its `confirm` has counted.
-      isPossible: () => failover.isServing,
+      isPossible: () => failover.senderOf(user).sink.isServing,
       send: () => {
         for (const lock of gone) this.ledger.letGo(lock)
-        failover.conn.send({ kind: 'give-up', call: this.nextNumber(), locks })
+        failover.senderOf(user).sink.post({ kind: 'give-up', call: this.nextNumber(), locks })
       },
     })
   }
@@ -325,6 +333,9 @@ export class RoutedSession {
     else if (event.kind === 'leaving') {
       this.isLeaving = true
       this.#put({ kind: 'leaving', forMs: event.forMs })
+    } else if (event.kind === 'staying') {
+      this.isLeaving = false
+      if (this.canGrant) this.#put({ kind: 'authority' })
     } else if (event.kind === 'moving') this.#onMoving(event, now)
     else if (event.kind === 'moved') this.#onMoved({ ...event, kind: 'opened' }, now)
     else if (event.kind === 'closed' && ['revoked', 'refused'].includes(event.reason))
@@ -341,7 +352,6 @@ export class RoutedSession {
 
   #pass(event: Parked, now: Instant): void {
     this.ledger.onEvent(event, now)
-    if (event.kind === 'completion') this.discards.onCompleted(event.lock)
   }
 
   #onOpened(now: Instant): void {
@@ -371,8 +381,8 @@ export class RoutedSession {
 
   #onMoving(event: Event<'moving'>, now: Instant): void {
     this.isBetweenNodes = true
-    if (event.doubts !== undefined) this.settlements += 1
-    this.isLeaving = false
+    // An embedded session stays at its node, so that still leaves.
+    this.isLeaving &&= this.options.isEmbedded === true
     if (this.options.offer === undefined) this.failover.conn.lease.dropPings()
     this.ledger.onEvent(event, now)
   }
@@ -380,6 +390,7 @@ export class RoutedSession {
   #onMoved(opened: Opened, now: Instant): void {
     this.isBetweenNodes = false
     this.#hasAuthority = true
+    if (this.options.isEmbedded) this.isLeaving = this.failover.conn.isLeaving
     this.failover.conn.open(opened, now)
     this.opened &&= opened
     this.#put({ kind: 'rerouted', opened })
@@ -389,9 +400,7 @@ export class RoutedSession {
 
   #onClockJumped(lostMs: Millis, now: Instant): void {
     const detail = 'this machine was suspended, or its clock was set forward'
-    // The primary session has subtracted the jump from the lease of a pinned branch already.
-    const dueMs = this.options.pinnedUntil === undefined ? lostMs : 0
-    if (this.ledger.heldCount > 0 && now + dueMs >= this.trustedUntil)
+    if (this.ledger.heldCount > 0 && now + lostMs >= this.trustedUntil)
       this.#stop({ reason: 'stalled', detail })
     this.failover.take({ kind: 'clock-jumped', lostMs }, now)
     this.#ping(now)

@@ -22,7 +22,7 @@ export const LONG_BLOCK_MS: Millis = 5_000
 export interface ClientLimits {
   /** How many calls may wait for their completion. The session refuses one more. Default 1,000,000. */
   readonly pendingCallsMax: number
-  /** The maximum ping interval, in ms. A sixth of the lease is used if that is shorter. Default 400. */
+  /** The ping interval of a session whose lease is short, in ms. Others ping 2.5 times as seldom. Default 400. */
   readonly pingMsMax: Millis
   /**
    * The safety margin subtracted from the session lease for undetected clock jumps, in ms. Default 50, the
@@ -31,11 +31,6 @@ export interface ClientLimits {
   readonly guardMs: Millis
   /** How long a node may take to open a session, ms. Default 5,000. */
   readonly openMs: Millis
-  /**
-   * When to open a standby connection to another node: after the session has had locks or requests at every
-   * ping for this many ms. Default 20.
-   */
-  readonly backUpAfterMs: Millis
   /** Lowers the cluster's session timeout for this session, in ms. With 0 it has only its node's lease. */
   readonly sessionTimeoutMs?: Millis
 }
@@ -46,7 +41,6 @@ export const CLIENT_LIMITS: ClientLimits = {
   pingMsMax: 400,
   guardMs: 50,
   openMs: 5_000,
-  backUpAfterMs: 20,
 }
 
 /** The given limits, and the default for each that is absent or `undefined`. */
@@ -62,7 +56,6 @@ export const isClientLimits: Check<Partial<ClientLimits>> = isShape<Partial<Clie
     pingMsMax: option.millis,
     guardMs: option.millis,
     openMs: option.millis,
-    backUpAfterMs: option.millis,
     sessionTimeoutMs: option.millis,
   },
 )

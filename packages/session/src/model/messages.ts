@@ -15,7 +15,7 @@ import type { EngineEvent } from '@holdfast/lock-engine/messages'
 import type { Millis, NodeName } from '@holdfast/primitives'
 import type { NodeStatus } from './node-status.ts'
 import type { RouteCall, RouteEvent } from './route-messages.ts'
-import type { DirectoryShare, Program, SessionReport } from './session-report.ts'
+import type { LinkTarget, Program, SessionReport } from './session-report.ts'
 
 export type {
   GrantTerms,
@@ -45,7 +45,7 @@ export type {
   VoteCount,
   WitnessReport,
 } from './node-status.ts'
-export type { DirectoryShare, Program, SessionReport } from './session-report.ts'
+export type { LinkTarget, Program, SessionReport } from './session-report.ts'
 
 type EngineQuery = Extract<EngineCall, { readonly kind: 'query' }>
 type EngineReport = Extract<EngineEvent, { readonly kind: 'report' }>
@@ -150,14 +150,14 @@ export type SessionCall =
       readonly call: number
       readonly sent: number
       readonly version?: number
-      /**
-       * Deadlock detection treats all of the program's sessions with this flag as one party.
-       */
+      /** Deadlock detection treats the home and the links with this flag as one party. */
       readonly isJoint?: boolean
       /** Calls of this session that tasks with locks await. */
       readonly tasks?: readonly TaskWait[]
-      /** With `tasks`: the secret of the program's oldest session, while it has several. Their locks count together. */
+      /** A client of 0.5.0 may send it. It means nothing. */
       readonly tasksOf?: string
+      /** For the home: the incarnations of the nodes at which the session has links. It records them with the lease. */
+      readonly links?: readonly string[]
       /**
        * Asks for the lease of the program's session on another connection to this node, by its name in `opened`.
        */
@@ -173,8 +173,8 @@ export type SessionCall =
    */
   | { readonly kind: 'close'; readonly call: number; readonly isLoss?: boolean }
 
-/** What a ping tells of the program's tasks. */
-export type TaskReport = Pick<Extract<SessionCall, { readonly kind: 'ping' }>, 'tasks' | 'tasksOf'>
+/** What a ping may tell besides. */
+export type PingReport = Pick<Extract<SessionCall, { readonly kind: 'ping' }>, 'tasks' | 'links'>
 
 /** Calls that the session makes by itself. */
 export type OwnCall = Extract<
@@ -215,12 +215,10 @@ export type SessionEvent =
   | ({
       readonly kind: 'report'
       readonly status?: NodeStatus
-      /**
-       * With the status: the directory nodes over which names are hashed. Empty when the program may not open
-       * direct sessions (branches).
-       */
-      readonly directory?: readonly DirectoryShare[]
-      /** A node of 0.5.0 sends it with the status. It means nothing. */
+      /** With the status: the members over which names are hashed. Empty if the session may open no links. */
+      readonly linkTargets?: readonly LinkTarget[]
+      /** A node of 0.5.0 sends these two with the status. They mean nothing. */
+      readonly directory?: readonly Omit<LinkTarget, 'incarnation'>[]
       readonly reserves?: boolean
       readonly sessions?: readonly SessionReport[]
       readonly locks?: readonly LockReport[]
@@ -277,6 +275,8 @@ export type SessionEvent =
    * its own. It may end the session after `forMs`: migrate the session, or finish and unlock.
    */
   | { readonly kind: 'leaving'; readonly forMs: Millis }
+  /** Withdraws `leaving`: an operator has ended the drain. From version 9 on. */
+  | { readonly kind: 'staying' }
   /**
    * The last event of a session. All its pending calls complete as `lost`, and its locks must no longer be
    * relied on. The event comes before the cluster can grant any of them again.

@@ -23,15 +23,7 @@ export function offerIn(text = ''): Offer | undefined {
   return secret === undefined ? undefined : { secret, lasts: kind === 'lasting' }
 }
 
-/**
- * The secret of a direct session (branch). It embeds the primary session's secret, so any node can tell whose
- * branch it is.
- */
-export function secretOfBranch(first: string, number: number): string {
-  return `b${number}_${first}`
-}
-
-/** The name in the hello of an embedded program's branch. The hello's incarnation is that of the program's node. */
+/** The name in the hello of an embedded program's link. The hello's incarnation is that of the program's node. */
 export const MEMBER_PROGRAM = 'member-program'
 
 /** Begins the secret of an administrator's session, which a full node still accepts. */
@@ -41,9 +33,4 @@ export const ADMIN_PREFIX = 'admin_'
 export function isAdminHandshake(call: SessionCall): boolean {
   if (call.kind === 'attach') return call.secret.startsWith(ADMIN_PREFIX)
   return call.kind === 'ticket' && offerIn(call.ticket)?.secret.startsWith(ADMIN_PREFIX) === true
-}
-
-/** The secret of the program's primary session. `undefined` if this session is not a branch. */
-export function firstSecretIn(secret: string): string | undefined {
-  return /^b\d+_([\da-f]{32})$/.exec(secret)?.[1]
 }

@@ -3,8 +3,7 @@
  * calls has an answer of its own.
  *
  *     attach, ping ──► attached, pong   the new node grants a lease at once, backed by its own
- *     confirm      ──► replay           the node is ready for the ledger
- *     reclaim, the unanswered calls, reclaim, reclaims-end ──► resumed
+ *     confirm, reclaim, the unanswered calls, reclaim, reclaims-end ──► resumed
  */
 import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/internal'
 import type { Millis, NodeName } from '@holdfast/primitives'
@@ -13,8 +12,25 @@ import type { Millis, NodeName } from '@holdfast/primitives'
 export const RECLAIMS_MAX = 256
 
 export type RouteCall =
-  /** Marks a standby connection, which only waits for a later `attach`. The node lists no session for it. */
+  /** Marks a connection without a session of its own, such as the keepalive thread's. The node does not list it. */
   | { readonly kind: 'spare'; readonly call: number }
+  /**
+   * Ends the connection's part in its route, as the end of the connection would, and lets it begin anew. The answer is
+   * `reopened`. From version 9 on.
+   */
+  | { readonly kind: 'reopen'; readonly call: number }
+  /**
+   * Replaces `ticket` on a link. The node ends the connection's session when it cannot take the link. From version 9 on.
+   */
+  | {
+      readonly kind: 'link'
+      readonly call: number
+      readonly secret: string
+      readonly route: number
+      /** The incarnations of the route's node, and of the node that the client means to reach. */
+      readonly home: string
+      readonly host: string
+    }
   /** Replaces `ticket` on each connection after the first. The node ends the connection when it cannot take the session. */
   | {
       readonly kind: 'attach'
@@ -28,10 +44,15 @@ export type RouteCall =
       readonly outliveMs: Millis
     }
   /**
-   * From now on the client relies only on this route's lease. Without `entries` it has no lock and no
-   * unanswered lock call.
+   * From now on the client ignores its earlier routes. Without `entries` it has no lock and no unanswered lock call.
+   * `leaseMs`, from version 9 on, is what is left of the lease that they have granted, and on which it still relies.
    */
-  | { readonly kind: 'confirm'; readonly call: number; readonly entries?: number }
+  | {
+      readonly kind: 'confirm'
+      readonly call: number
+      readonly entries?: number
+      readonly leaseMs?: Millis
+    }
   | {
       readonly kind: 'reclaim'
       readonly call: number
@@ -52,8 +73,11 @@ export type RouteEvent =
     }
   /** All members know of this route, so the client may rely on the `offeredMs` of earlier pongs. */
   | { readonly kind: 'registered' }
-  /** For the thread of an embedded node: others wait until the pinned branch with this secret has failed over. */
-  | { readonly kind: 'recall'; readonly secret: string }
+  /** The session must fail over, because the route has lost a link or its connection. From version 9 on. */
+  | { readonly kind: 'route-lost' }
+  /** The later events on this connection are those of a new session of the node. */
+  | { readonly kind: 'reopened' }
+  /** Answers `confirm`. Only a client of 0.5.0 waits for it. */
   | { readonly kind: 'replay' }
   | { readonly kind: 'resumed' }
   /** For the session machine: its calls wait until `moved`. The calls in `doubts` will get no answer. It is present from the `confirm` at the next node. */

@@ -42,10 +42,11 @@ export interface SessionReport {
   readonly isTokenRemoved?: boolean
 }
 
-/** A directory node's share of the hashed names. */
-export interface DirectoryShare {
+/** A member to which a session may open a link. */
+export interface LinkTarget {
   /** The member's numeric id. */
   readonly id: number
-  /** How large its share is. */
+  /** How large its share of the hashed names is. */
   readonly weight: number
+  readonly incarnation: string
 }

@@ -9,18 +9,14 @@ export class GrantedLease {
   #base = NEVER
   #offer = NEVER
   #extension = NEVER
-  #inherited = NEVER
+  #kept = NEVER
 
   constructor(expiryOf: (sent: Instant, forMs: Millis) => Instant) {
     this.#expiryOf = expiryOf
   }
 
   get until(): Instant {
-    return Math.max(this.#base, this.#extendedUntil)
-  }
-
-  get #extendedUntil(): Instant {
-    return Math.max(this.#extension, Math.min(this.#inherited, this.#offer))
+    return Math.max(this.#base, this.#extension, this.#kept)
   }
 
   /** False while an offer is unconfirmed, and after a pong without one. */
@@ -39,8 +35,8 @@ export class GrantedLease {
     if (extendedMs !== undefined) this.#extension = this.#offer
   }
 
-  /** A failover with a ledger keeps the earlier of the last extension and the new offer (T5). */
-  inherit(last: GrantedLease): void {
-    this.#inherited = last.#extendedUntil
+  /** A failover keeps the last lease as far as its `confirm` has named it (C2). */
+  keep(last: GrantedLease, until: Instant): void {
+    this.#kept = Math.min(last.until, until)
   }
 }

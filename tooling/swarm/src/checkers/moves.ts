@@ -9,7 +9,7 @@ const NAME = 'moves'
 
 /**
  * Checks one session's failovers from the traffic on its connections, on the client's clock. The client's
- * lease never outlasts the one granted by its current node. The client reclaims nothing after a gap between
+ * lease never outlasts the one granted by its current node, or named to it. The client reclaims nothing after a gap between
  * leases. No master lacks a lock that the client reclaims in time.
  */
 export class MoveChecker {
@@ -37,13 +37,12 @@ export class MoveChecker {
 
   onConfirm(
     connection: number,
-    { entries }: Extract<SessionCall, { readonly kind: 'confirm' }>,
+    { entries, leaseMs = -Infinity }: Extract<SessionCall, { readonly kind: 'confirm' }>,
     now: Instant,
   ): void {
     if (entries !== undefined && now >= this.#leasedUntil)
       throw new Violation(NAME, `${this.#client} reclaims its locks after a gap in the promises`)
-    if (entries !== undefined)
-      this.#leases.of(connection).inherit(this.#leases.of(this.#connection))
+    this.#leases.of(connection).keep(this.#leases.of(this.#connection), now + leaseMs)
     this.#connection = connection
   }
 

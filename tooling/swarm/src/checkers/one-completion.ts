@@ -1,7 +1,7 @@
 import { OWN_CANCEL } from '@holdfast/node/internal/rights'
 import type { Incarnation } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
-import { type LockMode, type Outcome, STAND_IN_CALL } from '@holdfast/session/internal'
+import { type LockMode, type Outcome, KEEPALIVE_CALL } from '@holdfast/session/internal'
 import { DefaultMap } from '../base/default-map.ts'
 import { type Checker, Violation } from './checker.ts'
 
@@ -51,7 +51,7 @@ export function createOneCompletion(): Checker {
         return
       const record = sessions.of(process.incarnation).of(session)
       // A keepalive thread gives each of its queries the same id.
-      if (call.call === STAND_IN_CALL) record.done.delete(call.call)
+      if (call.call === KEEPALIVE_CALL) record.done.delete(call.call)
       record.open.set(call.call, call)
       if (call.kind === 'cancel' && call.subtree) record.cancelledDuring.set(call.call, new Set())
       // A call sent after the unlock of its lock may also complete after it.

@@ -42,8 +42,8 @@ const floorsOfCalls: Floors = {
 const ALL_KINDS_FROM = 200
 /** Minimum averages for worlds with programs, in runs of at least `ALL_KINDS_FROM` seeds. */
 const floorsOfPrograms: Floors = { forbiddenCalls: 0.1, repeatedTickets: 0.1, registrations: 1 }
-/** In runs of at least this many seeds with programs, most worlds must have used branches. */
-const BRANCHES_FROM = 100
+/** In runs of at least this many seeds with programs, most worlds must have used links. */
+const LINKS_FROM = 100
 
 /** Returns one message for each count that is below its minimum. */
 export function findCoverageGaps(
@@ -56,8 +56,8 @@ export function findCoverageGaps(
 ): readonly string[] {
   if (schedule !== undefined) return belowFloors(counts, seeds, floorsOfScript)
   const idle = belowFloors(counts, seeds, floors)
-  if (programs && seeds >= BRANCHES_FROM && 2 * counts.branchWorlds <= seeds)
-    idle.push(`${counts.branchWorlds} of ${seeds} worlds used branches; most must`)
+  if (programs && seeds >= LINKS_FROM && 2 * counts.linkWorlds <= seeds)
+    idle.push(`${counts.linkWorlds} of ${seeds} worlds used links; most must`)
   if (seeds < ALL_KINDS_FROM) return idle
   if (programs) return [...idle, ...belowFloors(counts, seeds, floorsOfPrograms)]
   const never = faultNames.filter((name) => (counts.faults[name] ?? 0) === 0)
@@ -98,11 +98,11 @@ export function reportLines(
     `calls       ${counts.refusals} refused, ${counts.victims} deadlock victims, ${counts.conversionDeadlocks} lost at once, ${counts.timeouts} timed out, ${counts.alternates} alternates, ${counts.demotions} demotions, ${counts.subtrees} subtrees`,
   ]
   const ofPrograms = [
-    `branches    ${counts.branches} opened; ${counts.branchWorlds} of ${seeds} worlds locked through one`,
+    `links       ${counts.links} opened, ${counts.lostRoutes} lost routes; ${counts.linkWorlds} of ${seeds} worlds locked through one`,
     `rights      ${counts.accessChanges} changes, ${counts.forbiddenCalls} calls forbidden`,
     `semaphores  ${counts.semaphoreEntries} entries, in ${counts.semaphoreWorlds} worlds`,
     `tickets     ${counts.redemptions} redeemed, ${counts.repeatedTickets} tried again`,
-    `replicas    ${counts.lazyStarts} lazy starts, ${counts.threadEnds} ends of a node's thread, ${counts.replicaExits} exits, ${counts.pins} pins, ${counts.recalls} recalls`,
+    `replicas    ${counts.lazyStarts} lazy starts, ${counts.threadEnds} ends of a node's thread, ${counts.replicaExits} exits`,
   ]
   return [
     `${seeds} seeds in ${(realMs / 1_000).toFixed(1)} s: ${perSecond.toFixed(1)} seeds per second, ${(cpuMs / seeds).toFixed(0)} ms of processor each`,

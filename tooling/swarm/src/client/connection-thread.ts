@@ -12,7 +12,7 @@ import {
   type MirrorRecord,
   type RouteState,
   type SharedMemory,
-  type StandInNews,
+  type LeaseNews,
 } from '@holdfast/session/internal'
 import type { ClientSetup } from './contract.ts'
 import { type ClientProcess, createAlarm } from './process.ts'
@@ -26,7 +26,7 @@ export interface ConnectionThreadSetup extends ClientSetup {
 
 export class ConnectionThread implements SharedMemory {
   readonly #setup: ConnectionThreadSetup
-  readonly #updates: StandInNews[] = []
+  readonly #updates: LeaseNews[] = []
   #log: ((reader: MirrorReader) => void)[] = []
   #published: { readonly state: RouteState; readonly lostMs: number } | undefined
   #route = 1
@@ -77,7 +77,7 @@ export class ConnectionThread implements SharedMemory {
     this.#log = []
   }
 
-  readNews(): readonly StandInNews[] {
+  readNews(): readonly LeaseNews[] {
     return this.#updates.splice(0)
   }
 
@@ -127,7 +127,7 @@ export class ConnectionThread implements SharedMemory {
     const setAlarm = createAlarm(this.#setup, () => reader.whenRunning(() => put({ kind: 'tick' })))
     const machine = new KeepaliveSession(
       {
-        ...{ state, introduction, secret: transport.secret },
+        ...{ state, introduction, secret: transport.secret, isEmbedded: false },
         limits: this.#setup.limitsBlocks ? { ...limits, sessionTimeoutMs: 0 } : limits,
         lostMs: lostMs - this.#published.lostMs,
         first: transport.openSide(state.opened.node, reader),
@@ -137,7 +137,8 @@ export class ConnectionThread implements SharedMemory {
           for (const entry of this.#log) entry(mirror)
           mirror.restore(ledger, 0)
           this.#isTaken = true
-          return true
+          const { baseUntil, extendedUntil } = this.#published?.state ?? state
+          return Math.max(baseUntil, extendedUntil)
         },
       },
       process.now(),

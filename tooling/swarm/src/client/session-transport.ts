@@ -1,10 +1,6 @@
 /** The connections of one session of a virtual client. In the client library, `Driver` has this role. */
 import type { SessionCall } from '@holdfast/session'
-import type {
-  ConnectionInput,
-  ConnectionOutput,
-  Connection as Terms,
-} from '@holdfast/session/internal'
+import type { ConnectionInput, ConnectionOutput } from '@holdfast/session/internal'
 import { drawExponential } from '@holdfast/simulator'
 import { ownProcessName } from '@holdfast/transport/internal/sockets'
 import { MoveChecker } from '../checkers/moves.ts'
@@ -52,7 +48,6 @@ export class SessionTransport {
   delaysPings = false
   readonly moves: MoveChecker
   readonly secret: string
-  readonly first: Terms
   readonly #setup: SessionTransportSetup
   readonly #connections = new Map<number, Connection>()
   readonly #readers = new Map<number, Reader>()
@@ -66,7 +61,6 @@ export class SessionTransport {
     this.#setup = setup
     this.secret = `${name.replace(/\W/g, '')}of${life}`.padEnd(16, '_')
     this.moves = new MoveChecker(name)
-    this.first = this.#parameters(1)
     this.#takeRoute(this.#connect(setup))
   }
 
@@ -78,10 +72,6 @@ export class SessionTransport {
     this.#route = number
     this.connection = this.#connections.get(number)
     if (this.connection !== undefined) this.#setup.onRoute(this.connection)
-  }
-
-  #parameters(connection: number): Terms {
-    return { connection }
   }
 
   #connect(reader: Reader, node?: string): number {
@@ -108,13 +98,13 @@ export class SessionTransport {
   }
 
   /** Opens a side connection for the current route. */
-  openSide(node: string, reader: Reader): Terms {
+  openSide(node: string, reader: Reader): number {
     const { at, now } = this.#setup
     const connection = this.#connect(reader, node)
     this.#sides.set(connection, { route: this.#route, isOpen: false })
     if (!this.#connections.has(connection))
       at(now(), () => this.hear({ kind: 'disconnected', connection, reason: 'cut' }))
-    return this.#parameters(connection)
+    return connection
   }
 
   #cutLater(number: number): void {
@@ -147,7 +137,7 @@ export class SessionTransport {
         const number = this.#connect(reader)
         put(
           this.#connections.has(number)
-            ? { kind: 'dialed', ...this.#parameters(number) }
+            ? { kind: 'dialed', connection: number }
             : { kind: 'not-dialed', goesOn: false },
         )
       }),
@@ -178,7 +168,7 @@ export class SessionTransport {
   carryOut(output: ConnectionOutput, reader: Reader = this.#setup): void {
     if (output.kind === 'send') this.#send(output.connection, output.call)
     else if (output.kind === 'dial') this.#dial(reader)
-    else this.#hangUp(output.connection)
+    else if (output.kind === 'hang-up') this.#hangUp(output.connection)
   }
 
   #hangUp(connection: number): void {

@@ -78,7 +78,7 @@ export class VirtualSession {
     this.transport = transport
     this.#machine = createRoutedSession({
       limits,
-      first: transport.first,
+      first: 1,
       introduction,
       offer,
       numbers,
@@ -192,7 +192,7 @@ export class VirtualSession {
       this.#machine.handle({ kind: 'clock-jumped', lostMs: process.lostMs - this.#lostMs }, now)
       this.#lostMs = process.lostMs
     }
-    const isOfRoute = !('connection' in input) || this.transport.isRoute(input.connection)
+    const isOfRoute = !('connection' in input) || this.transport.isRoute(input.connection ?? 0)
     if (input.kind === 'event' && input.event.kind === 'closed' && isOfRoute && this.isTrusted)
       this.transport.moves.assertKept(this.#setup.isExempt, input.event.detail)
     this.#machine.handle(input, now)

@@ -55,7 +55,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'idle-first-session-gives-up',
     seed: 10,
-    file: 'packages/session/src/route/failover.ts',
+    file: 'packages/session/src/failover/failover.ts',
     find: ' && this.#options.isRelied?.() !== true',
     replace: '',
     note: 'a first session without locks ends during the grace, and with it the locks of its branches',

@@ -4,7 +4,7 @@ const turns = 'packages/session/src/ledger/send-rules.ts'
 const callsOverlap = {
   file: turns,
   find: "if (call.kind === 'cancel') return 'now'",
-  replace: "canMove = false\n  if (call.kind === 'cancel') return 'now'",
+  replace: "canFailOver = false\n  if (call.kind === 'cancel') return 'now'",
 }
 
 const bugs: readonly Bug[] = [
@@ -116,7 +116,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'branch-expires-unread',
-    file: 'packages/session/src/route/failover.ts',
+    file: 'packages/session/src/failover/failover.ts',
     find: 'this.#shared?.catchUp(this.conn, now)',
     replace: '',
     note: 'after a block, one session checks the lease of another before that has read its renewals',

@@ -21,12 +21,12 @@ export const movePlants: readonly Bug[] = [
   {
     name: 'loop-bridges-a-gap',
     seed: 219,
-    file: 'packages/session/src/route/failover.ts',
+    file: 'packages/session/src/failover/failover.ts',
     find: 'now < this.conn.lease.until || this.ledger.isEmpty',
     replace: 'now < this.conn.lease.until || this.ledger.isEmpty || this.isBlocked',
     also: [
       {
-        file: 'packages/session/src/route/failover.ts',
+        file: 'packages/session/src/failover/failover.ts',
         find: '!this.isBlocked && now >=',
         replace: 'now >=',
       },
@@ -54,7 +54,7 @@ export const movePlants: readonly Bug[] = [
   },
   {
     name: 'program-ignores-take-over',
-    file: 'packages/session/src/route/shared-session.ts',
+    file: 'packages/session/src/failover/shared-session.ts',
     find: '!this.#memory.claim()',
     replace: 'false',
     note: 'a program goes on with its old route after its keepalive thread has failed over',
@@ -70,7 +70,7 @@ export const movePlants: readonly Bug[] = [
   },
   {
     name: 'reclaim-after-a-gap',
-    file: 'packages/session/src/route/failover.ts',
+    file: 'packages/session/src/failover/failover.ts',
     find: 'now < this.conn.lease.until || this.ledger.isEmpty',
     replace: 'true',
     note: 'a client reclaims although no node has promised anything for a while',
@@ -87,7 +87,7 @@ export const movePlants: readonly Bug[] = [
   {
     name: 'old-trust-kept',
     seed: 3,
-    file: 'packages/session/src/route/session-lease.ts',
+    file: 'packages/session/src/failover/session-lease.ts',
     find: "if (update.kind === 'moved') this.withdraw()",
     replace: '',
     note: 'after its `confirm` a client still trusts the longer promise of the last node',

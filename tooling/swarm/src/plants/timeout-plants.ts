@@ -8,8 +8,8 @@ const routes = 'apps/node/src/machine/routes/routes.ts'
 const extensions = 'apps/node/src/machine/sessions/lease-extensions.ts'
 const pings = 'apps/node/src/machine/sessions/pings.ts'
 const disk = 'apps/node/src/machine/restart/saved-sessions.ts'
-const client = 'packages/session/src/route/session-timeout.ts'
-const lease = 'packages/session/src/route/session-lease.ts'
+const client = 'packages/session/src/failover/session-timeout.ts'
+const lease = 'packages/session/src/failover/session-lease.ts'
 
 const pollsAlways: Edit = {
   file: routes,

@@ -67,7 +67,7 @@ export function banSessions(
     if (simulation.now >= until) return
     simulation.after(1 + random.below(3_000), ban)
     const open = [...sockets.open]
-    const busy = new Set(open.filter(({ isOfBranch }) => isOfBranch).map(({ process }) => process))
+    const busy = new Set(open.filter(({ isLink }) => isLink).map(({ process }) => process))
     const fit = open.filter(({ process, secret }) => busy.has(process) && secret !== undefined)
     if (fit.length === 0) return
     const { process, secret = '' } = random.pick(fit)

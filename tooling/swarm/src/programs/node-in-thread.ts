@@ -69,25 +69,13 @@ function createDispatcher(
   const numbers = new Map<number, number>()
   const open = (own: number): number =>
     world.embed(node, (event) => {
-      if (event.kind === 'recall') world.counts.recalls += 1
-      // Only a full node may refuse a recalled branch.
-      if (
-        event.kind === 'closed' &&
-        event.detail?.includes('not failed over to its own node') &&
-        !world.options.locksMax
-      )
-        world.report({
-          kind: 'lost-lock',
-          checker: 'programs',
-          sentence: `${thread.program}: ${event.detail}`,
-        })
+      if (event.kind === 'route-lost') world.counts.lostRoutes += 1
       thread.after(0, () => dispatcher.deliver(own, [sockets.withAddresses(event)]))
     }).session
   const dispatcher = createSessionDispatcher((given) => {
     const input = given as Extract<NodeInput, { readonly session: number }>
     const session = numbers.get(input.session) ?? open(input.session)
     numbers.set(input.session, session)
-    if (input.kind === 'branch-pinned' && input.host !== undefined) world.counts.pins += 1
     const call = input.kind === 'session-call' && { call: withoutProcess(input.call, thread) }
     world.simulation.after(0, () => {
       if (node.incarnation === incarnation) node.give({ ...input, ...call, session })

@@ -8,6 +8,8 @@ const virtual = new URL('./virtual-system.ts', import.meta.url).href
 const threads = new URL('./virtual-threads.ts', import.meta.url).href
 const replicas = new URL('./replica-process.ts', import.meta.url).href
 const ofHost = [`${node}thread/start-worker.ts`, `${node}host/process-exit.ts`]
+/** All programs of a world share the real process. */
+const ofProcess = [`${client}recipes/flush-at-signal.ts`, `${client}connection/thread/last-turn.ts`]
 
 /**
  * From now on the client library and `embed` get virtual timers, random numbers, sockets, threads and exit events.
@@ -22,9 +24,7 @@ export function replaceSystem(): void {
       if (hasThreads && specifier === 'node:worker_threads')
         return { url: threads, shortCircuit: true }
       if (ofHost.includes(resolved.url)) return { url: replicas, shortCircuit: true }
-      // A killed program would leave its listeners on the real process.
-      if (resolved.url === `${client}recipes/flush-at-signal.ts`)
-        return { url: virtual, shortCircuit: true }
+      if (ofProcess.includes(resolved.url)) return { url: virtual, shortCircuit: true }
       const isSystem = specifier === 'node:crypto' || specifier.startsWith('@holdfast/transport-ws')
       const isReplaced = resolved.url === timers || (isOfClient && isSystem)
       return isReplaced ? { url: virtual, shortCircuit: true } : resolved

@@ -2,7 +2,7 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Random } from '@holdfast/primitives/internal'
 import { CLIENT_LIMITS, type SessionCall, type SessionEvent } from '@holdfast/session'
-import { firstSecretIn, offerIn } from '@holdfast/session/internal'
+import { offerIn } from '@holdfast/session/internal'
 import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
 import {
   type Channel,
@@ -17,13 +17,14 @@ import { GrantedLease } from '../checkers/granted-lease.ts'
 import type { Connection } from '../client/connection.ts'
 import type { World } from '../world/world.ts'
 import { currentProcess, type Process } from './process.ts'
-import { delay } from './virtual-system.ts'
+import { delay, performance } from './virtual-system.ts'
 
 /** The handshake timeout, as in the transport. */
 const HANDSHAKE_MS = 5_000
 const POLL_MS = 50
 /** As in the gateway. */
 const CLOSING_MS = 1_000
+const REOPENING_MS = 10_000
 
 /** The client library limits the dials to each address, for the whole process. So each world has addresses of its own. */
 let worlds = 0
@@ -111,14 +112,18 @@ export class Socket implements Channel {
   readonly queuedBytes = 0
   readonly process: Process = currentProcess()
   readonly isDirect: boolean
-  /** The secret of the session on this connection. A standby connection has none. */
+  /** The secret of the session on this connection. A side connection has none. */
   secret: string | undefined
+  isLink = false
   readonly #sockets: Sockets
-  readonly #connection: Connection
+  readonly #setup: SocketSetup
+  #connection: Connection
   readonly #random: Random
   readonly #world: World
   /** What has arrived, and what the program has not read yet. */
   readonly #unread: SessionEvent[] = []
+  /** The gateway's own events, which come before the node's next one. */
+  readonly #owed: SessionEvent[] = []
   readonly #wire = { frameBytesMax: SHARED_FRAME_BYTES, peer: new PeerVersion() }
   readonly #reader = createCallReader(this.#wire)
   readonly #writer = createEventWriter(this.#wire)
@@ -130,15 +135,27 @@ export class Socket implements Channel {
   #sentBytes = 0
   #hasSentClose = false
   #isCloseUndelivered = false
-  readonly #lease = new GrantedLease(expiryOf)
+  #lease = new GrantedLease(expiryOf)
 
-  constructor(sockets: Sockets, { world, node, client, random }: SocketSetup) {
+  constructor(sockets: Sockets, setup: SocketSetup) {
+    const { world, node, random } = setup
     this.#sockets = sockets
+    this.#setup = setup
     this.#random = random
     this.#world = world
     this.isDirect = this.process.neighbours.includes(node.name)
-    this.#connection = world.connect(node, this.process.program, random, {
-      onEvent: (event) => this.#deliver(event),
+    this.#connection = this.#connect()
+    const { incarnation } = this.#connection
+    this.remote = { cluster: 'swarm', node: node.name, incarnation, role: 'peer' }
+    sockets.open.add(this)
+  }
+
+  #connect(): Connection {
+    const { world, node, client, random } = this.#setup
+    return world.connect(node, this.process.program, random, {
+      onEvent: (event) => {
+        for (const one of [...this.#owed.splice(0), event]) this.#deliver(one)
+      },
       onExpired: () => undefined,
       onCut: () => this.#end(),
       hello: client,
@@ -146,13 +163,17 @@ export class Socket implements Channel {
         ? { name: client.node, isDead: () => this.process.main.isKilled }
         : undefined,
     })
-    const { incarnation } = this.#connection
-    this.remote = { cluster: 'swarm', node: node.name, incarnation, role: 'peer' }
-    sockets.open.add(this)
   }
 
-  get isOfBranch(): boolean {
-    return firstSecretIn(this.secret ?? '') !== undefined
+  /** As in the gateway. A socket that is broken stays so. */
+  #reopen(): void {
+    const [{ node }, last] = [this.#setup, this.#connection]
+    if (!last.isOpen || node.state === 'down' || node.incarnation !== last.incarnation) return
+    last.cut(0)
+    this.#owed.push({ kind: 'reopened' })
+    this.isLink = false
+    this.#lease = new GrantedLease(expiryOf)
+    this.#connection = this.#connect()
   }
 
   receive(events: ChannelEvents): void {
@@ -170,8 +191,11 @@ export class Socket implements Channel {
     for (const call of read.items) this.secret ??= secretIn(call)
     const isBanned = this.#sockets.banned.has(this.secret ?? '')
     if (!this.isDirect && (isBanned || this.#sentBytes > bytesMax)) this.cut(0)
-    for (const call of read.items) this.#connection.call(withoutProcess(call, this.process))
-    for (const call of read.items) this.#note(call)
+    for (const call of read.items) {
+      if (call.kind === 'reopen') this.#reopen()
+      else this.#connection.call(withoutProcess(call, this.process))
+      this.#note(call)
+    }
     if (
       !this.isDirect &&
       this.#sockets.open.has(this) &&
@@ -182,10 +206,12 @@ export class Socket implements Channel {
   }
 
   #note(call: SessionCall): void {
-    this.#hasSentClose ||= call.kind === 'close'
-    if (call.kind === 'confirm') this.#onConfirm(call.entries !== undefined)
+    if (call.kind === 'close' || call.kind === 'reopen') this.#hasSentClose = call.kind === 'close'
+    if (call.kind === 'link') this.#world.counts.links += 1
+    this.isLink ||= call.kind === 'link'
+    if (call.kind === 'confirm') this.#onConfirm(call.entries !== undefined, call.leaseMs)
     if (call.kind === 'attach') this.process.observed.moves += 1
-    if (call.kind === 'request' && this.isOfBranch) this.#world.counts.branchWorlds = 1
+    if (call.kind === 'request' && this.isLink) this.#world.counts.linkWorlds = 1
     if (call.kind === 'ticket') this.#onHandshake()
     if (call.kind !== 'request') return
     this.process.observed.requesters.get(call.resource.name)?.add(this.secret)
@@ -195,13 +221,12 @@ export class Socket implements Channel {
   #onHandshake(): void {
     this.process.observed.secret = this.secret
     this.#sockets.leases.set(this.secret, this.#lease)
-    if (this.isOfBranch) this.#world.counts.branches += 1
-    else this.process.observed.isOpening = true
+    this.process.observed.isOpening = true
   }
 
-  #onConfirm(hasLedger: boolean): void {
+  #onConfirm(hasLedger: boolean, leaseMs = -Infinity): void {
     const last = this.#sockets.leases.get(this.secret)
-    if (hasLedger && last !== undefined) this.#lease.inherit(last)
+    if (last !== undefined) this.#lease.keep(last, performance.now() + leaseMs)
     this.#sockets.leases.set(this.secret, this.#lease)
     this.#noteMoving(true)
     this.process.observed.move.resolve()
@@ -213,7 +238,7 @@ export class Socket implements Channel {
   #noteMoving(isMoving: boolean): void {
     // The failover that delivers a `close` resumes without the session's locks.
     if (this.#hasSentClose && !isMoving) return
-    if (!this.isOfBranch) this.process.observed.isMoving = isMoving
+    this.process.observed.isMoving = isMoving
   }
 
   /** The client library never pauses reading. */
@@ -269,7 +294,9 @@ export class Socket implements Channel {
   #deliver(event: SessionEvent): void {
     const { now } = this.#world.simulation
     this.#lease.onEvent(event, now)
-    if (event.kind === 'completion' && event.outcome === 'granted' && !this.#lease.isRegistered)
+    if (event.kind === 'route-lost') this.#world.counts.lostRoutes += 1
+    const home = this.isLink ? this.#sockets.leases.get(this.secret) : this.#lease
+    if (event.kind === 'completion' && event.outcome === 'granted' && !home?.isRegistered)
       this.process.observed.unregisteredGrants.set(this.secret, now)
     if (this.#unread.push(this.#sockets.withAddresses(event)) > 1) return
     this.process.after(this.#random.pick([0, 0, 1]), () => this.#read())
@@ -288,8 +315,11 @@ export class Socket implements Channel {
     if (this.#framesLeft !== undefined) this.#framesLeft -= 1
     for (const event of events) this.#noteRead(event)
     for (const frame of this.#writer.encode(events)) this.#events?.onFrame(frame)
-    if (events.some(({ kind }) => kind === 'closed') && this.#sockets.open.has(this))
-      this.process.after(CLOSING_MS, () => {
+    const connection = this.#connection
+    const isOver = events.findLast(({ kind }) => kind === 'closed' || kind === 'reopened')
+    if (isOver?.kind === 'closed' && this.#owed.length === 0 && this.#sockets.open.has(this))
+      this.process.after(this.isLink ? REOPENING_MS : CLOSING_MS, () => {
+        if (connection !== this.#connection) return
         // This is no fault, so it is not logged.
         this.#connection.cut(undefined)
         this.#end()
@@ -313,7 +343,7 @@ function expiryOf(sent: Instant, forMs: Millis): Instant {
 }
 
 function secretIn(call: SessionCall): string | undefined {
-  if (call.kind === 'attach') return call.secret
+  if ('secret' in call) return call.secret
   return call.kind === 'ticket' ? offerIn(call.ticket)?.secret : undefined
 }
 

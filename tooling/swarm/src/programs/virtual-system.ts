@@ -126,3 +126,10 @@ export function webSocketTransport({ identity }: { readonly identity: PeerIdenti
 export function flushAtSignal(): () => void {
   return () => undefined
 }
+
+const turns = new WeakMap<Process, Float64Array>()
+
+/** Each simulated program has its own event loop. */
+export function lastTurn(): Float64Array {
+  return turns.getOrInsertComputed(currentProcess().main, () => new Float64Array(1))
+}

@@ -8,7 +8,8 @@ import type { WorkCounts } from './counts.ts'
 
 export function createTimeoutCounter(counts: WorkCounts): Checker {
   const routes = new KnownRoutes()
-  const offered = new Set<number>()
+  /** The routes whose `confirm` has named a lease. */
+  const keeping = new Set<number>()
   const extended = new Map<number, { incarnation: Incarnation; until: Instant }>()
   /** The routes whose extensions have outlasted their nodes. */
   const pending: number[] = []
@@ -18,13 +19,12 @@ export function createTimeoutCounter(counts: WorkCounts): Checker {
       const { session, call } = fact
       routes.onCall(fact)
       if (call.kind === 'close') extended.delete(session)
-      if (call.kind === 'confirm' && call.entries !== undefined && offered.has(session))
-        counts.extendedMoves += 1
+      if (call.kind === 'confirm' && call.leaseMs !== undefined) keeping.add(session)
     },
     onEvent({ at, process: { incarnation }, session, event }) {
       if (event.kind === 'registered') counts.registrations += 1
+      if (event.kind === 'registered' && keeping.delete(session)) counts.extendedMoves += 1
       if (event.kind !== 'pong') return
-      if (event.offeredMs) offered.add(session)
       if (event.extendedMs) extended.set(session, { incarnation, until: at + event.extendedMs })
     },
     onEnd({ at, process }) {

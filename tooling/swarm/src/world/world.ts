@@ -333,7 +333,6 @@ export class World {
         ...CLIENT_LIMITS,
         pingMsMax: this.options.pingMs,
         guardMs: this.options.timing.guardMs,
-        backUpAfterMs: this.options.pingMs / 20,
         sessionTimeoutMs: drawClientTimeout(
           this.options,
           this.simulation.random(`timeout of ${options.name}`),

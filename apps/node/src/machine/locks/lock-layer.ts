@@ -202,7 +202,7 @@ export class LockLayer {
     if ((this.#budgetLeft <= 0 || routes.hasWork) && this.#takesMessages) return now
     return earliestOf(
       routes.barrier.deadline(now),
-      this.#takesMessages ? earliestOf(routes.limit.deadline(), routes.pins.deadline()) : undefined,
+      this.#takesMessages ? routes.limit.deadline() : undefined,
       this.#engineDeadline(),
       this.#takesMessages ? this.#reservationsDeadline(now) : undefined,
       this.takesCalls ? this.#node.persistentLocks().deadline(now) : undefined,

@@ -86,17 +86,8 @@ export type NodeInput =
       readonly mayAdminister?: boolean
       /** True for an in-process client, which cannot outlive a restart of the node. */
       readonly isEmbedded?: boolean
-      /** True for an embedded session whose program may open branches. */
-      readonly mayBranch?: boolean
-      /** For the branch of another member's embedded program: that member's incarnation. */
+      /** For the link of another member's embedded program: that member's incarnation. */
       readonly ofMember?: Incarnation
-    }
-  /** This embedded session has a branch at the member `host`. Without a `host`, its program relies on that no more. */
-  | {
-      readonly kind: 'branch-pinned'
-      readonly session: SessionNumber
-      readonly secret: string
-      readonly host: Incarnation | undefined
     }
   | { readonly kind: 'session-call'; readonly session: SessionNumber; readonly call: SessionCall }
   /** Limits the total number of locks across this user's sessions. */

@@ -14,7 +14,6 @@ export const nodeLanes: LaneRules<NodeInput> = {
     switch (input.kind) {
       case 'session-call':
       case 'session-opened':
-      case 'branch-pinned':
       case 'session-quota':
       case 'session-revoked':
       case 'session-token':

@@ -39,8 +39,8 @@ import type { SessionManager } from '../sessions/session-manager.ts'
 import { Releases } from '../status/releases.ts'
 import { lockReports } from '../status/reports.ts'
 import type { AdminCommands } from './admin-commands.ts'
-import { addBranches, branchesHere } from './branches.ts'
 import { DepartedPrograms, inBatches } from './departed-programs.ts'
+import { addLinks, linksHere } from './links.ts'
 import { batchesOf, knownFieldsOf, waitBatchesOf, withPrograms } from './lock-programs.ts'
 import { addCounts, countsOf } from './member-counts.ts'
 import { NO_SUCH_SESSION, revokeAtMembers } from './revoke-target.ts'
@@ -72,11 +72,8 @@ export interface AdminHandlerContext {
   /** Maximum locks in a report while this node has no lease. */
   readonly locksMax: number
   status(now: Instant): NodeStatus
-  /**
-   * Empty if clients should open no direct sessions (branches); `undefined` if a member does not support
-   * them.
-   */
-  directory(session: SessionNumber): NonNullable<Report['directory']>
+  /** Empty if sessions should open no links. */
+  linkTargets(): NonNullable<Report['linkTargets']>
   view(): View | undefined
   isActing(): boolean
   send(to: NodeId, message: AdminMessage, now: Instant): void
@@ -143,9 +140,9 @@ export class AdminHandler {
   }
 
   #status(session: SessionNumber, { call, scope }: SessionQuery, now: Instant): void {
-    const directory = this.#context.directory(session)
+    const linkTargets = this.#context.linkTargets()
     const notify = (status: NodeStatus): void =>
-      this.#notify(session, { kind: 'report', call, status, directory })
+      this.#notify(session, { kind: 'report', call, status, linkTargets })
     const ask: Parameters<typeof addCounts>[1] = (node, onCounts) =>
       this.#ask(node, { kind: 'counts' }, now, (answer) => onCounts(answer?.counts))
     if (scope === 'cluster') addCounts(this.#context.status(now), ask, notify)
@@ -183,29 +180,29 @@ export class AdminHandler {
       const nextCursor =
         last === undefined ? next && `${next.id}-0` : `${member.id}-${last.session}`
       const reports = sessions.map((facts) => reportOf(member.node, facts))
-      this.#withBranches(reports, now, (whole, lacksBranches) =>
+      this.#withLinks(reports, now, (whole, lacksLinks) =>
         this.#notify(session, {
           kind: 'report',
           call,
           sessions: whole,
           ...(nextCursor === undefined ? {} : { next: nextCursor }),
-          ...(answer === undefined || hasGap || lacksBranches ? { partial: true } : {}),
+          ...(answer === undefined || hasGap || lacksLinks ? { partial: true } : {}),
         }),
       )
     })
   }
 
-  #withBranches(
+  #withLinks(
     reports: readonly SessionReport[],
     now: Instant,
-    onEnd: Parameters<typeof addBranches>[3],
+    onEnd: Parameters<typeof addLinks>[3],
   ): void {
     const nodes = this.#members().map(({ node }) => node)
-    const ask: Parameters<typeof addBranches>[2] = (node, ids, onAnswer) =>
+    const ask: Parameters<typeof addLinks>[2] = (node, ids, onAnswer) =>
       this.#ask(node, { kind: 'programs', sessions: [], ids }, now, (answer) =>
         onAnswer(answer && (answer.branches ?? [])),
       )
-    addBranches(reports, nodes, ask, onEnd)
+    addLinks(reports, nodes, ask, onEnd)
   }
 
   /** Sends a lock report to a session, after fetching the program names from the holders' nodes. */
@@ -311,7 +308,7 @@ export class AdminHandler {
     switch (question.kind) {
       case 'programs':
         return {
-          ...(question.ids && { branches: branchesHere(question.ids, routes, engine) }),
+          ...(question.ids && { branches: linksHere(question.ids, routes, engine) }),
           ...(question.waits && {
             taskHolds: question.waits.map((one) => engine.taskHoldsOf(one.session, one.lock) ?? []),
           }),

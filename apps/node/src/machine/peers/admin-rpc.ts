@@ -24,11 +24,11 @@ import type { SessionNumber } from '../model/inputs.ts'
 /** Maximum sessions per response. They fit in a 64 KiB frame even with the longest program names. */
 export const SESSIONS_PER_MESSAGE = 100
 
-export const BRANCHES_PER_MESSAGE = 400
+export const LINKS_PER_MESSAGE = 400
 
 export type AdminRequest =
   /**
-   * Requests the programs of these sessions, and the direct sessions (branches) of those with these `ids`.
+   * Requests the programs of these sessions, and the links of those with these `ids`.
    */
   | {
       readonly kind: 'programs'
@@ -75,7 +75,7 @@ export interface AdminResponse {
   readonly taskHolds?: readonly (readonly number[])[]
   readonly programs?: readonly SessionProgram[]
   readonly sessions?: readonly SessionFacts[]
-  readonly branches?: readonly BranchFacts[]
+  readonly branches?: readonly LinkFacts[]
   readonly counts?: MemberCounts
   /** The error message, if the request failed. */
   readonly fault?: string
@@ -92,7 +92,7 @@ export interface SessionFacts
   extends SessionProgram,
     Pick<SessionReport, 'forMs' | 'silentMs' | 'held' | 'waiting' | 'isTokenRemoved'> {}
 
-export interface BranchFacts extends Pick<SessionFacts, 'session' | 'held' | 'waiting'> {
+export interface LinkFacts extends Pick<SessionFacts, 'session' | 'held' | 'waiting'> {
   /** The id of the client's primary session. */
   readonly id: string
 }
@@ -206,7 +206,7 @@ const isSessionFacts = hasShape<SessionFacts>(
   { id: isText(64), isTokenRemoved: isFlag },
 )
 
-const isBranchFacts = hasShape<BranchFacts>(
+const isLinkFacts = hasShape<LinkFacts>(
   { session: number, id: isText(64), held: number, waiting: number },
   {},
 )
@@ -216,7 +216,7 @@ const isAdminResponse = hasShape<AdminResponse>(
   {
     programs: isListOf(isSessionProgram, SESSIONS_PER_MESSAGE),
     sessions: isListOf(isSessionFacts, SESSIONS_PER_MESSAGE),
-    branches: isListOf(isBranchFacts, BRANCHES_PER_MESSAGE),
+    branches: isListOf(isLinkFacts, LINKS_PER_MESSAGE),
     counts: hasShape<MemberCounts>({ grants: number, waitedMs: number }, { orphans: number }),
     taskHolds: isListOf(isListOf(number, taskLimits.holdsMax), taskLimits.perMessageMax),
     fault: isDetail,

@@ -16,7 +16,7 @@ import type { SessionNumber } from '../model/inputs.ts'
 import type { NodeMachineOptions } from '../model/options.ts'
 import type { Reservations } from '../reservations/reservations.ts'
 import type { ExtensionNote } from '../routes/extension-note.ts'
-import { MOVE_MS_MAX } from '../routes/move-timeout.ts'
+import { FAILOVER_MS_MAX } from '../routes/failover-timeout.ts'
 import type { Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
 import type { SessionManager } from '../sessions/session-manager.ts'
@@ -163,7 +163,7 @@ export class Restoring {
     if (this.isOver) return
     this.#keptUntil ??= now + this.#keptMs // K2
     if (now < this.#keptUntil) return
-    this.#awaitsFailover = now < this.#keptUntil + MOVE_MS_MAX && this.#mayReclaim() // K7
+    this.#awaitsFailover = now < this.#keptUntil + FAILOVER_MS_MAX && this.#mayReclaim() // K7
     if (this.#awaitsFailover) return
     this.#orphanPersistentLocks()
     this.waitsFullLease = false
@@ -191,7 +191,7 @@ export class Restoring {
   deadline(): Instant | undefined {
     if (this.#keptUntil === undefined || !(this.waitsFullLease || this.awaited.size > 0))
       return undefined
-    return this.#keptUntil + (this.#awaitsFailover ? MOVE_MS_MAX : 0)
+    return this.#keptUntil + (this.#awaitsFailover ? FAILOVER_MS_MAX : 0)
   }
 }
 

@@ -106,7 +106,7 @@ const isSaved = hasShape<Saved>(
  */
 export const UNKNOWN: Saved = { keptMs: ORDERED_PROMISE_MAX, sessions: [] }
 
-/** Notes that no extension of this node is valid (T8 in `moves.md`). */
+/** Notes that no extension of this node is valid (T8 in `failover.md`). */
 const CLEAN: Saved = { format: 2, keptMs: 0, sessions: [], ids: [] }
 
 /** The membership numbers its writes from 1. */

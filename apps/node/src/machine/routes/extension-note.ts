@@ -1,5 +1,5 @@
 /**
- * The durable note that no client has an extended lease (T8 in `moves.md`). With it, a restart of all nodes need not
+ * The durable note that no client has an extended lease (T8 in `failover.md`). With it, a restart of all nodes need not
  * wait for the session timeout. A store has it in the view, and a voter on its own disk.
  *
  * Invariant: a node does not complete its own `register` round while its note stands. So the note is durably gone before any client

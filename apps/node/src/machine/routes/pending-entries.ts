@@ -1,5 +1,5 @@
 /**
- * The registry entries of former members, and their timers (T4 in `moves.md`).
+ * The registry entries of former members, and their timers (T4 in `failover.md`).
  *
  * Invariant: a timer starts only in an active view. Until then an evicted node may still grant leases. It ends early
  * only where membership has bounded those leases itself (T9).

@@ -1,5 +1,5 @@
 /**
- * Registers this node's routes at all members, and unregisters them (T2, T3 and T5 in `moves.md`).
+ * Registers this node's routes at all members, and unregisters them (T2, T3 and T5 in `failover.md`).
  *
  * Invariant: a route counts as registered only after a round in which every member has added its entry. It stays
  * so until its last extension has expired, or the route is forgotten. A quorum would not do, because one informed

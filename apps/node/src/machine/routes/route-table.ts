@@ -3,7 +3,7 @@
  * number. It is tracked from `attach` until the engine has freed or forgotten its locks.
  */
 import { iterateBounded } from '@holdfast/lock-engine/internal'
-import type { Instant, Millis } from '@holdfast/primitives'
+import type { Incarnation, Instant, Millis } from '@holdfast/primitives'
 import type { SessionEvent } from '@holdfast/session'
 import type { SessionNumber } from '../model/inputs.ts'
 
@@ -11,10 +11,14 @@ export interface Route {
   readonly session: SessionNumber
   readonly id: string
   readonly number: number
-  /** As in `OpenSession`. */
-  readonly branchOf?: string | undefined
-  /** As in the input `session-opened`. */
-  readonly ofMember?: string | undefined
+  /** Only a link has this: the incarnation of the route's home. A link has the number of its route, and no lease. */
+  readonly home?: Incarnation
+  /** At the home: the incarnations of the nodes at which the route has links. */
+  links: readonly Incarnation[]
+  /** True once a link is lost. The route is then unfinished again, and only a failover ends that. */
+  isLost: boolean
+  /** Set from a `confirm` until this route's lease lasts as long as the one that the client has kept. */
+  awaitedLease?: { readonly until: Instant; readonly onEnd: () => void } | undefined
   /**
    * The progress of the route:
    *
@@ -63,16 +67,13 @@ export interface Extension {
  * True while the route's locks may be unknown to their masters, or have no holder node to report them in
  * recovery.
  */
-export function isUnfinished({ phase }: Route): boolean {
-  return phase !== 'serving' && phase !== 'forgotten'
+export function isUnfinished({ phase, isLost }: Route): boolean {
+  return phase === 'serving' ? isLost : phase !== 'forgotten'
 }
-
-type Index = Map<string, readonly Route[]>
 
 export class RouteTable {
   readonly #bySession = new Map<SessionNumber, Route>()
-  readonly #byId: Index = new Map()
-  readonly #byFirst: Index = new Map()
+  readonly #byId = new Map<string, readonly Route[]>()
 
   get(session: SessionNumber): Route | undefined {
     return this.#bySession.get(session)
@@ -80,11 +81,6 @@ export class RouteTable {
 
   ofId(id: string): readonly Route[] {
     return this.#byId.get(id) ?? []
-  }
-
-  /** The routes of that session's direct sessions (branches). */
-  branchesOf(id: string): readonly Route[] {
-    return this.#byFirst.get(id) ?? []
   }
 
   all(): Iterable<Route> {
@@ -96,12 +92,11 @@ export class RouteTable {
     return iterateBounded(this.#bySession.values(), this.#bySession.size)
   }
 
-  add(
-    name: Pick<Route, 'session' | 'id' | 'number' | 'phase' | 'branchOf' | 'ofMember'>,
-    now: Instant,
-  ): Route {
+  add(name: Pick<Route, 'session' | 'id' | 'number' | 'phase' | 'home'>, now: Instant): Route {
     const route = {
       ...name,
+      links: [],
+      isLost: false,
       activeAt: now,
       entriesLeft: 0,
       progress: 0,
@@ -114,21 +109,14 @@ export class RouteTable {
     }
     this.#bySession.set(route.session, route)
     this.#byId.set(route.id, [...this.ofId(route.id), route])
-    const { branchOf } = route
-    if (branchOf !== undefined) this.#byFirst.set(branchOf, [...this.branchesOf(branchOf), route])
     return route
   }
 
   delete(route: Route): void {
-    remove(this.#byId, route.id, route)
-    if (route.branchOf !== undefined) remove(this.#byFirst, route.branchOf, route)
+    const others = this.ofId(route.id).filter((one) => one !== route)
+    if (others.length > 0) this.#byId.set(route.id, others)
+    else this.#byId.delete(route.id)
     this.#bySession.delete(route.session)
     route.phase = 'forgotten'
   }
-}
-
-function remove(index: Index, id: string, route: Route): void {
-  const others = (index.get(id) ?? []).filter((one) => one !== route)
-  if (others.length > 0) index.set(id, others)
-  else index.delete(id)
 }

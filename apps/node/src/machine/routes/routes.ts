@@ -1,6 +1,6 @@
 /**
  * The node's side of session failover, and of freeing an ended session's locks. A route is a session's
- * attachment to one node. `packages/session/docs/moves.md` has the rules and the proof; `route-calls.ts`
+ * attachment to one node. `packages/session/docs/failover.md` has the rules and the proof; `route-calls.ts`
  * handles the client's calls.
  *
  * Invariants:
@@ -28,15 +28,15 @@ import type { NodeFact } from '../model/outputs.ts'
 import { SessionWaitWatch } from './awaited-sessions.ts'
 import { BroadcastRounds } from './broadcast-rounds.ts'
 import type { ExtensionNote } from './extension-note.ts'
-import { MOVE_MS_MAX, MoveTimeout } from './move-timeout.ts'
-import { Pins, type PinsContext } from './pins.ts'
+import { FAILOVER_MS_MAX, FailoverTimeout } from './failover-timeout.ts'
 import { ReclaimBarrier, type ReclaimBarrierContext } from './reclaim-barrier.ts'
 import { Registrations } from './registrations.ts'
+import { RouteLinks, type RouteLinksContext } from './route-links.ts'
 import type { RegistryList, RouteAsk, RouteMessage } from './route-messages.ts'
 import { type Route, RouteTable } from './route-table.ts'
 import { longestWaitMs, SessionRegistry } from './session-registry.ts'
 
-export interface RoutesContext extends ReclaimBarrierContext, PinsContext {
+export interface RoutesContext extends ReclaimBarrierContext, RouteLinksContext {
   readonly self: string
   readonly note: ExtensionNote
   send(to: NodeId, message: RouteMessage, now: Instant): void
@@ -45,8 +45,7 @@ export interface RoutesContext extends ReclaimBarrierContext, PinsContext {
   replace(session: SessionNumber): void
   /** Has the engine free the locks of the session. */
   free(session: SessionNumber): void
-  /** Ends the session here. Its client relies on it no more, whatever is left of its lease. */
-  endNow(session: SessionNumber, now: Instant): void
+  revoke(session: SessionNumber, detail: string, now: Instant): void
 }
 
 interface PendingRequest {
@@ -58,7 +57,7 @@ interface PendingRequest {
 
 /** Ban duration. No client keeps trying to fail over for longer than this after its last lease expires. */
 const BAN_MS: Millis = 60_000
-const TOO_SLOW = `the session has not finished its move to another connection within ${MOVE_MS_MAX / 1_000} s`
+const TOO_SLOW = `the session has not finished its move to another connection within ${FAILOVER_MS_MAX / 1_000} s`
 /** A route reports its progress after each so many entries, up to the most locks that a session can have. */
 const PROGRESS = { step: 8_192, most: defaultLimits.locksPerSessionMax }
 const BANS_MAX = 10_000
@@ -68,8 +67,8 @@ const BATCH_SIZE = 200
 export class Routes {
   readonly table: RouteTable = new RouteTable()
   readonly barrier: ReclaimBarrier
-  readonly pins: Pins
-  readonly limit: MoveTimeout = new MoveTimeout()
+  readonly links: RouteLinks
+  readonly limit: FailoverTimeout = new FailoverTimeout()
   readonly rounds: BroadcastRounds = new BroadcastRounds({
     send: (to, message) => this.#outgoing.push([to, message]),
     entryOf: (route) => this.registrations.of(route)?.entry,
@@ -97,9 +96,8 @@ export class Routes {
 
   constructor(node: RoutesContext) {
     this.#node = node
-    this.pins = new Pins(node)
-    const awaitsClients = (): boolean => node.awaitsClients() || this.pins.hasLost // Z2
-    this.barrier = new ReclaimBarrier({ membership: node.membership, awaitsClients }, this.registry)
+    this.links = new RouteLinks(node, (route, now) => this.limit.begin(route, now))
+    this.barrier = new ReclaimBarrier(node, this.registry)
   }
 
   // --- steps of a route ------------------------------------------------------------------------------
@@ -131,42 +129,41 @@ export class Routes {
    * immediately; otherwise starts the poll.
    */
   onLeaseEnded(session: SessionNumber): boolean {
-    for (const id of this.pins.of(session)) this.unpin(id)
     const route = this.table.get(session)
     if (route === undefined) return true
-    if (route.isGivenUp && route.phase === 'serving' && !route.hasStartedPoll) return true // P2
-    this.#startPoll(route)
-    return false
+    const isClosed = route.isGivenUp && route.phase === 'serving' && !route.hasStartedPoll // P2
+    if (!isClosed) this.#startPoll(route)
+    // The `close` on a link may have been lost.
+    else if (route.links.length > 0) this.rounds.begin('roll-call', route, () => undefined)
+    return isClosed
   }
 
-  unpin(id: string): void {
-    this.pins.delete(id)
-    this.#answerDue(id)
-    this.#hasUnwatchedChange = true
+  /** Calls `onEnd` once this route has a lease that lasts until then, and of which all members know (C2). */
+  awaitLease(route: Route, until: Instant, onEnd: () => void): void {
+    route.awaitedLease = { until, onEnd }
+    this.onLease(route, route.baseUntil)
   }
 
-  /** The client has confirmed this route, so no pin holds the poll of a lower one. */
-  onConfirmed({ id, number }: Route): void {
-    this.pins.onConfirmed(id, number)
-    this.#answerDue(id)
-  }
-
-  /** Call this in an active view. The lease of a former member's program has expired by then (Z4). */
-  *#endBranchesOfFormerMembers(now: Instant): Iterator<void> {
-    for (const { session, ofMember } of this.table.scan()) {
-      const members = this.#node.membership.view?.members ?? []
-      const isFormer = ofMember && members.every(({ incarnation }) => incarnation !== ofMember)
-      if (isFormer && this.#node.membership.mayTakeOver(now)) this.#node.endNow(session, now)
-      yield
-    }
+  onLease(route: Route, until: Instant): void {
+    const { awaitedLease } = route
+    if (awaitedLease === undefined || until < awaitedLease.until || route.hasStartedPoll) return
+    route.awaitedLease = undefined
+    awaitedLease.onEnd()
   }
 
   #startPoll(route: Route): void {
     if (route.hasStartedPoll) return
     route.hasStartedPoll = true
     this.#openPolls += 1
-    // After `confirm` the client relies on no lower route, so this poll covers those too.
-    const passed = route.phase === 'attached' ? 0 : route.number
+    // K4: the client may still rely on a link's route, and attach at a member that has answered. So a first round only
+    // waits until the route is over.
+    if (route.home !== undefined) this.rounds.begin('roll-call', route, () => this.#poll(route))
+    else this.#poll(route)
+  }
+
+  #poll(route: Route): void {
+    // Once this route's lease has caught up, the client relies on no lower route. This poll then covers those, too.
+    const passed = route.phase === 'attached' || route.awaitedLease ? 0 : route.number
     this.rounds.begin('roll-call', route, () => {
       this.#openPolls -= 1
       this.#node.free(route.session)
@@ -198,6 +195,7 @@ export class Routes {
     const route = this.table.get(session)
     if (route === undefined) return
     this.registrations.end(route) // T3
+    this.links.delete(route)
     this.table.delete(route)
     this.#onFinished(route)
   }
@@ -209,9 +207,7 @@ export class Routes {
 
   // --- bans ------------------------------------------------------------------------------------------
 
-  /**
-   * Ends the session and its direct sessions (branches) on all members, and prevents it from attaching again.
-   */
+  /** Ends the session on all members, and prevents it from attaching again. */
   ban(id: string, detail: string): void {
     this.#broadcast({ kind: 'route-ban', id, detail })
   }
@@ -228,10 +224,7 @@ export class Routes {
       this.#bans.delete(old)
     }
     this.#bans.set(id, { detail, until: now + BAN_MS })
-    for (const { session } of [...this.table.ofId(id), ...this.table.branchesOf(id)])
-      this.#node.revoke(session, detail, now)
-    const primary = this.pins.primaryOf(id)
-    if (primary !== undefined) this.#node.revoke(primary, detail, now)
+    for (const { session } of this.table.ofId(id)) this.#node.revoke(session, detail, now)
   }
 
   // --- messages --------------------------------------------------------------------------------------
@@ -252,12 +245,12 @@ export class Routes {
     this.#outgoing = new Fifo()
     this.#pendingRequests.clear()
     this.barrier.install(view)
-    this.pins.install(view, now)
+    const endLinks = this.links.install(view, now)
     this.registry.install(view, self)
     if (longestWaitMs(view) === 0) this.registrations.clear()
     for (const part of this.registry.list(this.registrations.entries(), now)) this.#broadcast(part) // T6
     this.limit.setGraceElapsed(false, now)
-    this.#passes = [this.rounds.install(members), this.#reportAllProgress()]
+    this.#passes = [this.rounds.install(members), this.#reportAllProgress(), endLinks]
     // Resend the bans, which a new member has not received.
     for (const [, message] of bans)
       if (message.kind === 'route-ban') this.ban(message.id, message.detail)
@@ -293,14 +286,12 @@ export class Routes {
     const view = this.#view
     if (view === undefined) return 0
     const steps = this.#passes.length > 0 ? this.#runPasses() : 0
-    this.pins.work(now)
     const hadGraceElapsed = this.barrier.hasGraceElapsed
     if (this.barrier.watch(this.table, this.#passes, now))
       this.#broadcast({ kind: 'reclaims-done' })
     if (this.barrier.hasGraceElapsed && !hadGraceElapsed) {
       this.limit.setGraceElapsed(true, now)
-      this.#passes.push(this.#answerAllDue(), this.#endBranchesOfFormerMembers(now))
-      this.#passes.push(this.rounds.resumePolls())
+      this.#passes.push(this.#answerAllDue(), this.rounds.resumePolls())
     }
     const wait = this.#waitWatch.check(this.registry.pending, now)
     if (wait !== undefined) this.#node.observe(wait)
@@ -345,7 +336,8 @@ export class Routes {
     const { what, id, entry } = request.message
     if (entry !== undefined) this.#node.note.eraseOnDisk()
     this.registry.onAsk(request.from, request.message)
-    if (what === 'roll-call') this.pins.onPoll(id, request.message.route, now)
+    for (const route of what === 'roll-call' ? this.table.ofId(id) : [])
+      if (route.number === request.message.route) this.links.onPoll(route, now)
     for (const route of what === 'move' ? this.#earlier(request) : []) {
       if (route.phase === 'replaced') continue
       if (route.phase === 'serving') this.limit.begin(route, now)
@@ -357,13 +349,12 @@ export class Routes {
     this.#answerDue(id)
   }
 
-  /**
-   * The routes that the requester supersedes. Includes equal numbers, which only a faulty client produces.
-   */
+  /** The routes that the requester supersedes. An equal number is that of its own link, or else of a faulty client. */
   #earlier({ message, own }: PendingRequest): readonly Route[] {
     return this.table
       .ofId(message.id)
       .filter((route) => route !== own && route.number <= message.route)
+      .filter((route) => route.number < message.route || route.home === undefined)
   }
 
   #answerDue(id: string): void {
@@ -386,11 +377,11 @@ export class Routes {
       return this.#earlier(request).every(
         ({ phase, hasRecords }) => phase !== 'replaced' || !hasRecords,
       ) // P3
-    // Only higher routes delay a response, so polls cannot form a wait cycle.
-    return (
-      this.barrier.hasGraceElapsed &&
-      !this.pins.holds(id, route) && // Z2
-      this.table.ofId(id).every(({ number, phase }) => number <= route || phase === 'serving')
-    )
+    const isInTheWay = ({ number, phase, home, hasStartedPoll }: Route): boolean =>
+      number === route
+        ? home === undefined && !hasStartedPoll // K4
+        : number > route && phase !== 'serving'
+    // A home waits for no link, and otherwise only higher routes delay a response. So polls cannot form a wait cycle.
+    return this.barrier.hasGraceElapsed && !this.table.ofId(id).some(isInTheWay)
   }
 }

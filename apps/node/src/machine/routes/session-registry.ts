@@ -1,5 +1,5 @@
 /**
- * Each member's registry of the sessions whose leases may outlast their nodes (T2 to T7 in `moves.md`). When a
+ * Each member's registry of the sessions whose leases may outlast their nodes (T2 to T7 in `failover.md`). When a
  * node goes, its entries become *pending*, and recovery waits until each has failed over or timed out.
  *
  * Invariant: while a client relies on an extension, each *informed* member has an entry for the route that

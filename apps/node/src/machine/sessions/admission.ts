@@ -2,7 +2,7 @@
  * Which connections a node accepts. Its limits refuse only new sessions. Above them lies a reserve, up to the
  * connections that the process can bear:
  *
- *     new sessions │ standby connections, failovers without locks │ failovers with locks │ administrators
+ *     new sessions │ links, side connections, failovers without locks │ failovers with locks │ administrators
  *
  * Each may use the room to its left. So whatever fills one part leaves the parts to its right free.
  */
@@ -56,11 +56,7 @@ export class Admission {
     // The client chooses the label, and other nodes accept only 64 characters of it.
     const program = { name: label.slice(0, 64), ...(from === undefined ? {} : { from }), ...login }
     this.#sessions.open({ session, program, isEmbedded, refusal, mayAdminister, ofMember }, now)
-    // A call in a branch waits until an earlier one on its name has a place in the queue (U1).
-    engine.handle(
-      { kind: 'session-opened', session, label, wantsQueued: opening.mayBranch === true },
-      now,
-    )
+    engine.handle({ kind: 'session-opened', session, label }, now)
     if (refusal === undefined) this.#welcome(session, now)
     else if (isEmbedded) this.#lifetimes.endByNode(session, 'refused', now, refusal)
   }
@@ -86,6 +82,6 @@ export class Admission {
     if (isAdmin === true) return Number.POSITIVE_INFINITY
     const forFailovers = channelsMax * (1 - ADMIN_SHARE)
     if (call.kind === 'attach' && call.locks > 0) return forFailovers
-    return call.kind === 'attach' || call.kind === 'spare' ? (sessionsMax + forFailovers) / 2 : 0
+    return ['attach', 'link', 'spare'].includes(call.kind) ? (sessionsMax + forFailovers) / 2 : 0
   }
 }

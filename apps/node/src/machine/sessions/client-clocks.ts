@@ -16,6 +16,11 @@ export function shortenForDrift(leaseMs: Millis, rho: number): Millis {
   return leaseMs * Math.min(1, slowToFastRatio(rho) / slowToFastRatio(CLIENT_RHO))
 }
 
+/** The longest that a duration on a client's clock can last on a node's. */
+export function lengthenForDrift(ms: Millis, rho: number): Millis {
+  return ms / slowToFastRatio(Math.max(rho, CLIENT_RHO))
+}
+
 /** The clock drift that the cluster allows. After a change of the timing, the previous one counts until no node uses it. */
 export function clockDriftOf({ timing, view }: Membership): number {
   return Math.max(timing.rho, view?.former?.rho ?? 0)

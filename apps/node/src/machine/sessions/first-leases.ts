@@ -1,6 +1,6 @@
 /**
  * A new session cannot tell a short lease from a fast timing, but its node can. So a node whose own lease runs out gives a new
- * session none (rule 9 of `moves.md`), and the client looks for another node.
+ * session none (rule 9 of `failover.md`), and the client looks for another node.
  *
  * Nor does a new member give one before its first recovery is over. Suppose that it is in a crash loop with a program.
  * If each start registered a session, each death would begin a session timeout before the last one had ended, and

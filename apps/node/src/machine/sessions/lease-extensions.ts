@@ -1,5 +1,5 @@
 /**
- * Extends a session's base lease to its timeout (T1 and T2 in `moves.md`). The extension outlasts this node's own
+ * Extends a session's base lease to its timeout (T1 and T2 in `failover.md`). The extension outlasts this node's own
  * lease, so whoever takes over must know of the session: each member, or the next incarnation of a single node.
  *
  * Invariant: until that is certain, the pong marks the extension as a mere offer. `registered` then confirms it.
@@ -27,7 +27,7 @@ export class LeaseExtensions {
     const known = registrations.of(route)
     // During a `move` the client counts offers at once (T5), so none may outlast the entry that it carries.
     const mostMs = known?.isComplete === false ? known.entry.waitMs : Infinity
-    const waitMs = Math.min(this.#waitMs(route, askedMs), mostMs)
+    const waitMs = Math.min(this.#waitMs(askedMs), mostMs)
     if (waitMs === 0) {
       if (registrations.isExpired(route, now)) registrations.end(route) // T3
       return undefined
@@ -38,7 +38,9 @@ export class LeaseExtensions {
     const forMs = Math.min(leaseMs + waitMs, this.#context.maxExtendedMs(now), limitMs)
     if (forMs <= leaseMs) return undefined
     const onEnd = (): void => {
-      if (this.#sessions.has(open.session)) outbox.notify(open.session, { kind: 'registered' })
+      if (!this.#sessions.has(open.session)) return
+      outbox.notify(open.session, { kind: 'registered' })
+      routes.onLease(route, route.extendedUntil)
     }
     if (hasAlwaysBeenAlone(membership.view))
       return this.#context.extendOnDisk(route, forMs, onEnd, now)
@@ -58,7 +60,7 @@ export class LeaseExtensions {
     const { table, registrations } = this.#context.routes
     const route = table.get(open.session)
     if (route === undefined) return true
-    const waitMs = this.#waitMs(route, askedMs)
+    const waitMs = this.#waitMs(askedMs)
     if (waitMs > 0 && this.#context.note.stands) return false
     return waitMs === 0 ? !registrations.isExpired(route, now) : this.#hasEntry(route, waitMs)
   }
@@ -68,9 +70,7 @@ export class LeaseExtensions {
   }
 
   /** How long the extended lease outlasts the node's. 0 if the session gets no extension. */
-  #waitMs({ ofMember }: Route, askedMs: Millis): Millis {
-    // The branch of an embedded program relies on its own node's lease (Z1).
-    if (ofMember !== undefined) return 0
+  #waitMs(askedMs: Millis): Millis {
     const { membership, limits } = this.#context
     const { promiseMs, graceMs = 0, sessionTimeoutMs: agreedMs = 0 } = membership.timing
     const sessionTimeoutMs = Math.min(askedMs, agreedMs, limits.sessionLeaseMs)

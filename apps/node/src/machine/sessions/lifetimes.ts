@@ -12,7 +12,7 @@
 import type { Instant, Millis } from '@holdfast/primitives'
 import { earliestOf } from '@holdfast/primitives'
 import type { SessionNumber } from '../model/inputs.ts'
-import type { Extension } from '../routes/route-table.ts'
+import { type Extension, isUnfinished } from '../routes/route-table.ts'
 import { shortenForDrift } from './client-clocks.ts'
 import { EndedSessions } from './ended-sessions.ts'
 import { FirstLeases } from './first-leases.ts'
@@ -80,11 +80,15 @@ export class Lifetimes {
     const [open, route] = [this.#sessions.get(session), routes.table.get(session)]
     if (route !== undefined && (open === undefined || !this.#mayGrantLease(route, now))) return 0
     const mayActMs = authorityMs(now)
-    if (route !== undefined && mayActMs > 0 && !this.#firstLeases.admits(route, now)) return 0
+    // An embedded program has no other node to try, and never registers.
+    const isChoosy = route !== undefined && mayActMs > 0 && open?.isEmbedded === false
+    if (isChoosy && !this.#firstLeases.admits(route, now)) return 0
     const grantedMs = Math.min(mayActMs, limits.sessionLeaseMs)
     if (open !== undefined && grantedMs > 0) this.#leases.make(session, now + grantedMs)
     this.baseUntil = Math.max(this.baseUntil, now + grantedMs)
-    if (route !== undefined) route.baseUntil = Math.max(route.baseUntil, now + grantedMs)
+    if (route === undefined) return grantedMs
+    route.baseUntil = Math.max(route.baseUntil, now + grantedMs)
+    routes.onLease(route, route.baseUntil)
     return grantedMs
   }
 
@@ -95,20 +99,26 @@ export class Lifetimes {
     if (route === undefined || extension === undefined) return undefined
     route.extendedUntil = Math.max(route.extendedUntil, now + extension.forMs)
     this.#leases.make(session, route.extendedUntil)
+    if (extension.isRegistered) this.#context.routes.onLease(route, now + extension.forMs)
     return extension
   }
 
-  /** The session that a ping on a side connection renews (C9). One that has ended, or is failing over, gets no lease. */
+  /**
+   * The session that a ping on a side connection renews (C9). `isLost` tells the keepalive thread to take the session
+   * over: its connection or a link has ended, or the program has blocked in the middle of its replay.
+   */
   renewedBy(
     named: { readonly session: string; readonly secret: string },
     now: Instant,
-  ): OpenSession | undefined {
-    const { self, routes, idOf } = this.#context
+  ): { readonly open: OpenSession | undefined; readonly isLost: boolean } {
+    const { self, routes, idOf, membership } = this.#context
     const session = Number(named.session.slice(self.length + 1))
     const id = named.session === `${self}/${session}` ? this.#sessions.get(session)?.id : undefined
-    const phase = routes.table.get(session)?.phase ?? 'serving'
-    if (id === undefined || id !== idOf?.(named.secret) || phase !== 'serving') return undefined
-    return this.#sessions.heard(session, now)
+    const { phase = 'serving', activeAt = now, isLost = false } = routes.table.get(session) ?? {}
+    if (id === undefined || id !== idOf?.(named.secret) || phase === 'attached')
+      return { open: undefined, isLost: true }
+    const isStuck = phase === 'replaying' && now > activeAt + membership.timing.promiseMs / 3
+    return { open: this.#sessions.heard(session, now), isLost: isLost || isStuck }
   }
 
   hasLease(session: SessionNumber): boolean {
@@ -124,7 +134,7 @@ export class Lifetimes {
     const route = this.#context.routes.table.get(session)
     if (route?.phase === 'serving') {
       route.isGivenUp = true
-      this.#context.onGivenUp(route.id)
+      if (route.home === undefined) this.#context.onGivenUp(route.id)
     }
     if (!this.#sessions.end(session)) {
       this.#endedSessions.confirm(session)
@@ -144,15 +154,23 @@ export class Lifetimes {
    * lease. It may have failed over before that, so a route's locks still need the poll of all members (P2).
    */
   gone(session: SessionNumber, isDead: boolean, now: Instant): void {
-    if (this.#sessions.end(session)) this.#freeAt(session, this.#leases.until(session) ?? now)
+    if (this.#end(session)) this.#freeAt(session, this.#leases.until(session) ?? now)
     if (isDead) this.#endedSessions.confirm(session)
   }
 
-  /** Ends the branch of a former member's program, which relies on no lease of this node (Z4). */
-  endNow(session: SessionNumber, now: Instant): void {
+  /** Ends a link. Its locks stay until its poll is over (K4). */
+  endLink(session: SessionNumber, now: Instant): void {
     if (this.#sessions.has(session))
-      this.#context.outbox.notify(session, { kind: 'closed', reason: 'session-expired' })
-    this.gone(session, true, now)
+      this.#context.outbox.notify(session, { kind: 'closed', reason: 'continued' })
+    this.gone(session, false, now)
+  }
+
+  /** A link that has had no call has nothing to free. Its poll would only cost the session a failover. */
+  #end(session: SessionNumber): boolean {
+    const route = this.#context.routes.table.get(session)
+    if (route?.home !== undefined)
+      route.isGivenUp ||= this.#sessions.get(session)?.hasCalled === false
+    return this.#sessions.end(session)
   }
 
   /**
@@ -167,11 +185,10 @@ export class Lifetimes {
     this.#onReplaced(session)
   }
 
-  /** Permanently ends a session and its client's other sessions. No other node accepts them afterwards. */
+  /** Permanently ends a session, with its links. No other node accepts it afterwards. */
   revoke(session: SessionNumber, detail: string, now: Instant): void {
     const { routes } = this.#context
-    const route = routes.table.get(session)
-    const id = route?.branchOf ?? route?.id
+    const id = routes.table.get(session)?.id
     if (id !== undefined && routes.banOf(id) === undefined) routes.ban(id, detail)
     if (this.#sessions.has(session)) this.endByNode(session, 'revoked', now, detail)
   }
@@ -207,16 +224,19 @@ export class Lifetimes {
     this.#endedSessions.pass(now)
     for (const session of this.#leases.pass(now)) this.#endIfHolding(session, now)
     for (const session of this.#sessions.expired(now)) {
-      this.endByNode(session, 'session-expired', now)
+      // The home has recorded a link that has had a call, and so will end it. Its program may block meanwhile.
+      const isLink = this.#context.routes.table.get(session)?.home !== undefined
+      if (isLink && this.#sessions.get(session)?.hasCalled) this.#sessions.heard(session, now)
+      else this.endByNode(session, 'session-expired', now)
     }
   }
 
-  /** Ends a session whose lease has expired, if it holds locks or is failing over. */
+  /** Ends a session whose lease has expired, if it holds locks, has links or is failing over. */
   #endIfHolding(session: SessionNumber, now: Instant): void {
     const { engine, routes } = this.#context
-    const isMoving = (routes.table.get(session)?.phase ?? 'serving') !== 'serving'
-    const holds = engine.holds(session) || routes.pins.of(session).length > 0
-    if (!(isMoving || holds) || !this.#sessions.has(session)) return
+    const route = routes.table.get(session)
+    const isInUse = route !== undefined && (isUnfinished(route) || route.links.length > 0)
+    if (!(isInUse || engine.holds(session)) || !this.#sessions.has(session)) return
     this.endByNode(session, 'session-expired', now)
   }
 
@@ -233,7 +253,7 @@ export class Lifetimes {
     const route = this.#context.routes.table.get(session)
     if (route === undefined) this.countLost(session, reason)
     else route.endedFor = reason
-    this.#sessions.end(session)
+    this.#end(session)
     this.#context.outbox.notify(session, { kind: 'closed', reason, ...detailField })
     this.#freeAt(session, this.#leases.until(session) ?? now)
   }
@@ -264,10 +284,11 @@ export class Lifetimes {
     this.#endedSessions.add(session, Math.min(at, this.#neededUntil(session)))
   }
 
-  /** The extension of a session without locks protects nothing, and would only keep its entry in the registry. */
+  /** The extension of a session without locks and links protects nothing, and would only keep its entry in the registry. */
   #neededUntil(session: SessionNumber): Instant {
     const { routes, engine } = this.#context
     const route = routes.table.get(session)
-    return route?.phase === 'serving' && engine.sizeOf(session) === 0 ? route.baseUntil : Infinity
+    const isEmpty = route?.links.length === 0 && engine.sizeOf(session) === 0
+    return isEmpty && route.phase === 'serving' ? route.baseUntil : Infinity
   }
 }

@@ -1,7 +1,7 @@
 /** Answers pings. Each renews the session's lease, and may tell the deadlock search about its program. */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
-import { LONG_BLOCK_MS, STAND_IN_CALL, wordsOfProgram } from '@holdfast/session/internal'
+import { LONG_BLOCK_MS, KEEPALIVE_CALL, wordsOfProgram } from '@holdfast/session/internal'
 import type { Lifetimes } from './lifetimes.ts'
 import type { SessionManagerContext } from './manager-context.ts'
 import type { OpenSession } from './sessions.ts'
@@ -19,22 +19,24 @@ export class Pings {
 
   /** True for a ping that only renews a running lease, and so fits a short turn. */
   isPlain(open: OpenSession, ping: Ping, now: Instant): boolean {
-    const { isJoint, tasks, timeoutMs = 0 } = ping
-    if (isJoint || tasks || isOfThread(ping) || !this.#lifetimes.hasLease(open.session))
-      return false
+    const { isJoint, tasks, links, timeoutMs = 0 } = ping
+    if (isJoint || tasks || links || isOfThread(ping)) return false
+    if (this.#context.routes.table.get(open.session)?.home !== undefined) return true
+    if (!this.#lifetimes.hasLease(open.session)) return false
     return this.#lifetimes.extensions.isSteady(open, timeoutMs, now)
   }
 
   answer(open: OpenSession, ping: Ping, now: Instant): SessionEvent {
-    const { session, branchOf, id } = open
-    const { call, sent, isJoint, renews, timeoutMs = 0 } = ping
-    const [lifetimes, program] = [this.#lifetimes, branchOf ?? id]
-    if (program !== undefined) this.#noteTasks(session, program, ping, now)
-    if (program !== undefined && isJoint)
-      this.#context.engine.handle({ kind: 'session-joint', session, program }, now)
-    const renewed = renews ? lifetimes.renewedBy(renews, now) : open
+    const { session } = open
+    const { call, sent, links, renews, timeoutMs = 0 } = ping
+    const [lifetimes, { routes, outbox }] = [this.#lifetimes, this.#context]
+    this.#tellDeadlockSearch(open, ping, now)
+    const { open: renewed, isLost } = renews ? lifetimes.renewedBy(renews, now) : { open }
+    if (isLost) outbox.notify(session, { kind: 'route-lost' })
     const grantedMs = renewed ? lifetimes.grantLease(renewed.session, now) : 0
     const extension = renewed && grantedMs > 0 && lifetimes.extend(renewed.session, timeoutMs, now)
+    const route = links && routes.table.get(session)
+    if (route && grantedMs > 0) routes.links.record(route, links, now) // K1
     if (renewed && renews) renewed.side = session
     if (renewed) this.#watchBlock(renewed, isOfThread(ping), now)
     // The session lease expires before the node's lease does, so the client must learn the cause in advance.
@@ -54,12 +56,11 @@ export class Pings {
     return extension.isRegistered ? { ...pong, extendedMs: forMs } : { ...pong, offeredMs: forMs }
   }
 
-  /** Only its own program knows the secret of a session, so no other can claim its locks. */
-  #noteTasks(session: number, own: string, { tasks, tasksOf }: Ping, now: Instant): void {
-    if (tasks === undefined) return
-    const { engine, idOf } = this.#context
-    const program = (tasksOf === undefined ? undefined : idOf?.(tasksOf)) ?? own
-    engine.handle({ kind: 'session-tasks', session, program, waits: tasks }, now)
+  #tellDeadlockSearch({ session, id: program }: OpenSession, ping: Ping, now: Instant): void {
+    const { engine } = this.#context
+    if (program === undefined) return
+    if (ping.tasks) engine.handle({ kind: 'session-tasks', session, program, waits: ping.tasks }, now)
+    if (ping.isJoint) engine.handle({ kind: 'session-joint', session, program }, now)
   }
 
   /** True while the names of silent or lost nodes are closed. A member that joins or leaves in order closes none for long. */
@@ -84,7 +85,6 @@ export class Pings {
     open.block = isBlocked ? (open.block ?? 'short') : undefined
     if (!isBlocked) open.pingedAt = now
     if (open.block !== 'short' || now - open.pingedAt < LONG_BLOCK_MS) return
-    if (open.branchOf !== undefined) return
     open.block = 'logged'
     const [program, forMs] = [wordsOfProgram(open.program), Math.floor(now - open.pingedAt)]
     this.#context.outbox.observe({ kind: 'program-blocked', program, forMs })
@@ -93,5 +93,5 @@ export class Pings {
 
 /** A keepalive thread pings only while its program blocks. */
 function isOfThread({ call, renews }: Ping): boolean {
-  return call === STAND_IN_CALL || renews !== undefined
+  return call === KEEPALIVE_CALL || renews !== undefined
 }

@@ -9,16 +9,17 @@
 import type { EngineOutput, LockEngine } from '@holdfast/lock-engine'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
-import { firstSecretIn, offerIn, REVOKED_MAX } from '@holdfast/session/internal'
-import type { NodeInput, SessionNumber } from '../model/inputs.ts'
+import { offerIn, REVOKED_MAX } from '@holdfast/session/internal'
+import type { SessionNumber } from '../model/inputs.ts'
 import type { Route } from '../routes/route-table.ts'
 import type { Routes } from '../routes/routes.ts'
 import type { ReplayGate, RouteInput } from './replay-gate.ts'
 import type { OpenSession } from './sessions.ts'
 
 type Call<Kind> = Extract<SessionCall, { readonly kind: Kind }>
-export type PinInput = Extract<NodeInput, { readonly kind: 'branch-pinned' }>
-export type RouteCall = Call<'ticket' | 'spare' | 'attach' | 'confirm' | 'reclaim' | 'reclaims-end'>
+export type RouteCall = Call<
+  'ticket' | 'spare' | 'link' | 'attach' | 'confirm' | 'reclaim' | 'reclaims-end'
+>
 
 export interface RouteCallsContext {
   readonly self: string
@@ -31,6 +32,11 @@ export interface RouteCallsContext {
   facts(session: OpenSession): { readonly saves: boolean; readonly hasOthers: boolean }
   /** False while the node has no lease, leaves or is drained. */
   takesSessions(now: Instant): boolean
+  /** True if this node is that incarnation, and has room for a link. */
+  takesLink(host: string): boolean
+  authorityMs(now: Instant): Millis
+  /** The longest that a duration on a client's clock can last on this node's. */
+  onOwnClock(ms: Millis): Millis
   /** The duration of the lease that a voter grants to a member. */
   promiseMs(): Millis
   onServing(route: Route): void
@@ -51,8 +57,12 @@ export class RouteCalls {
   take(open: OpenSession, call: RouteCall, now: Instant): void {
     const route = this.#sessionManager.routes.table.get(open.session)
     let error: string | undefined
-    if (call.kind === 'ticket') this.#onHandshake(open, call, now)
-    else if (call.kind === 'spare') open.isStandby = open.id === undefined && !open.hasCalled
+    if (call.kind === 'link') error = this.#link(open, call, now)
+    // A program of 0.5.0 would rely on this session for longer than its lease.
+    else if (open.ofMember !== undefined)
+      error = 'the program of another member can only open a link'
+    else if (call.kind === 'ticket') this.#onHandshake(open, call, now)
+    else if (call.kind === 'spare') open.isSpare = open.id === undefined && !open.hasCalled
     else if (call.kind === 'attach') error = this.#attach(open, call, now)
     else if (call.kind === 'confirm' && route?.phase === 'attached') this.#confirm(route, call, now)
     else if (call.kind !== 'confirm' && route?.phase === 'replaying')
@@ -62,40 +72,48 @@ export class RouteCalls {
   }
 
   #onHandshake(open: OpenSession, { ticket }: Call<'ticket'>, now: Instant): void {
-    const { engine, routes, idOf } = this.#sessionManager
+    const { routes, idOf } = this.#sessionManager
     const { session } = open
     const offer = offerIn(ticket)
     if (offer === undefined || idOf === undefined || open.id !== undefined || open.hasCalled) return
-    open.id = idOf(offer.secret)
+    const id = idOf(offer.secret)
+    open.id = id
     if (!offer.lasts) return
-    open.branchOf = this.#firstIdIn(offer.secret)
-    const { id, branchOf, ofMember } = open
-    const route = routes.table.add(
-      { session, id, branchOf, ofMember, number: 1, phase: 'serving' },
-      now,
-    )
-    engine.handle(
-      { kind: 'session-route', session, route: { id: route.id, number: 1 }, replays: false },
+    this.#beginRoute(
+      routes.table.add({ session, id, number: 1, phase: 'serving' }, now),
+      false,
       now,
     )
     this.#sessionManager.notify(session, {
       kind: 'attached',
-      id: route.id,
+      id,
       ...this.#sessionManager.facts(open),
     })
   }
 
-  /** Pins a branch of this embedded session at that member, or without a `host` unpins it. */
-  pin({ session, id: primaryId }: OpenSession, { secret, host }: PinInput, now: Instant): void {
-    const { routes, idOf } = this.#sessionManager
-    if (idOf === undefined || primaryId === undefined) return
-    if (host === undefined) routes.unpin(idOf(secret))
-    else routes.pins.add(idOf(secret), { primary: session, primaryId, secret, host }, now)
+  #beginRoute({ session, id, number }: Route, replays: boolean, now: Instant): void {
+    const route = { id, number }
+    this.#sessionManager.engine.handle({ kind: 'session-route', session, route, replays }, now)
   }
 
-  #firstIdIn(secret: string): string | undefined {
-    const first = firstSecretIn(secret)
-    return first && this.#sessionManager.idOf?.(first)
+  #link(open: OpenSession, call: Call<'link'>, now: Instant): string | undefined {
+    const { self, routes, idOf, takesSessions, takesLink } = this.#sessionManager
+    const { secret, route: number, home, host } = call
+    if (idOf === undefined || open.id !== undefined || open.hasCalled)
+      return 'link came out of turn'
+    const id = idOf(secret)
+    // If the home left the view unseen, nobody would end the link.
+    const isKnown = takesLink(host) && routes.links.isMember(home) && routes.banOf(id) === undefined
+    if (!isKnown || !takesSessions(now) || !routes.barrier.takesAttaches)
+      return `node ${self} takes no links now`
+    open.id = id
+    const route = routes.table.add(
+      { session: open.session, id, number, home, phase: 'serving' },
+      now,
+    )
+    routes.links.links.add(route)
+    this.#beginRoute(route, false, now)
+    return undefined
   }
 
   #attach(
@@ -108,22 +126,24 @@ export class RouteCalls {
     if (idOf === undefined || open.id !== undefined || open.hasCalled || number < 2)
       return 'attach came out of turn'
     const id = idOf(secret)
-    const branchOf = this.#firstIdIn(secret)
-    const ban = routes.banOf(branchOf ?? id) ?? routes.banOf(id)
+    const ban = routes.banOf(id)
     if (ban !== undefined) {
       this.#sessionManager.end(session, 'revoked', ban, now)
       return undefined
     }
-    // A pinned branch has no other node.
-    if (!(takesSessions(now) || routes.pins.has(id)) || !routes.barrier.takesAttaches) {
+    // An embedded program has no other node.
+    const isWelcome = open.isEmbedded
+      ? this.#sessionManager.authorityMs(now) > 0
+      : takesSessions(now)
+    if (!isWelcome || !routes.barrier.takesAttaches) {
       this.#sessionManager.onAttachRefused(id, now)
       return `node ${self} takes no sessions now`
     }
     const here = routes.table.ofId(id).reduce((sum, one) => sum + engine.sizeOf(one.session), 0)
     if (!engine.hasRoomFor(locks - here))
       return `node ${self} has no capacity for ${locks} more locks`
-    Object.assign(open, { id, branchOf, isStandby: false })
-    const route = routes.table.add({ session, id, branchOf, number, phase: 'attached' }, now)
+    Object.assign(open, { id, isSpare: false })
+    const route = routes.table.add({ session, id, number, phase: 'attached' }, now)
     routes.limit.begin(route, now)
     this.#sessionManager.notify(session, {
       kind: 'attached',
@@ -133,18 +153,23 @@ export class RouteCalls {
     return undefined
   }
 
-  #confirm(route: Route, { entries }: Call<'confirm'>, now: Instant): void {
-    const { engine, routes, notify, gate } = this.#sessionManager
-    const { session, id, number } = route
+  #confirm(route: Route, { entries, leaseMs = 0 }: Call<'confirm'>, now: Instant): void {
+    const { routes, notify, gate, onOwnClock } = this.#sessionManager
+    const { session } = route
     const replays = entries !== undefined
     route.entriesLeft = entries ?? 0
     route.phase = 'replaying'
     route.activeAt = Number.POSITIVE_INFINITY
-    routes.onConfirmed(route)
-    engine.handle({ kind: 'session-route', session, route: { id, number }, replays }, now)
+    this.#beginRoute(route, replays, now)
     // The round may wait for a dead member's eviction. The ledger travels meanwhile, and takes no effect.
     if (replays) gate.close(session) // P3
-    routes.registrations.runRound('move', route, () => gate.open(session))
+    // C2: the round ends the earlier routes and their entries, on whose lease the client still relies.
+    routes.awaitLease(route, leaseMs > 0 ? now + onOwnClock(leaseMs) : -Infinity, () =>
+      routes.registrations.runRound('move', route, () => gate.open(session)),
+    )
+    // A ping that has overtaken this call has left its entry for that round.
+    if (route.awaitedLease && routes.registrations.of(route))
+      routes.registrations.runRound('register', route)
     notify(session, { kind: 'replay' })
     // The client has nothing that an earlier route could report, so it need not wait for a silent member.
     if (!replays) this.#serve(route)
@@ -240,12 +265,13 @@ export class RouteCalls {
     return route === undefined || route.phase === 'serving' || route.phase === 'replaying'
   }
 
-  /** False if the client has stalled in its failover. */
+  /** False for a link, and if the client has stalled in a failover. */
   mayGrantLease(route: Route, now: Instant): boolean {
-    if (route.phase === 'serving') return true
-    // The wait for the client begins with its first ping after `replay`.
+    if (route.home !== undefined) return false
+    if (route.phase === 'serving' && !route.isLost) return true
+    // The wait for the client begins with its first ping after `confirm`.
     route.activeAt = Math.min(route.activeAt, now)
-    const waitsForClient = route.phase === 'attached' || route.phase === 'replaying'
+    const waitsForClient = route.phase === 'attached' || route.phase === 'replaying' || route.isLost
     return !waitsForClient || now <= route.activeAt + this.#sessionManager.promiseMs()
   }
 }

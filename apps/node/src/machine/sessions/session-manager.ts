@@ -7,18 +7,19 @@ import type { EngineCall } from '@holdfast/lock-engine/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
 import { Inbox } from '@holdfast/primitives/internal'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
-import { type Program, refusalOf } from '@holdfast/session/internal'
+import { type Program, refusalOf, TIMEOUT_MS_MAX } from '@holdfast/session/internal'
 import { isAlone } from '../model/engine-view.ts'
 import type { SessionNumber } from '../model/inputs.ts'
 import { Admission, type Opening } from './admission.ts'
 import { countsAfterEnd, isForEngine, isNewWork, queryError, withoutCycle } from './call-rules.ts'
+import { lengthenForDrift } from './client-clocks.ts'
 import { LeavingNotices } from './leaving-notices.ts'
 import { Lifetimes } from './lifetimes.ts'
 import type { SessionManagerContext, SessionQuery } from './manager-context.ts'
 import { Pings } from './pings.ts'
 import { ReplayGate, type WaitingCall } from './replay-gate.ts'
 import { Revocations } from './revocations.ts'
-import { type PinInput, RouteCalls } from './route-calls.ts'
+import { RouteCalls } from './route-calls.ts'
 import { type OpenSession, Sessions } from './sessions.ts'
 
 type Introduction = Extract<SessionCall, { readonly kind: 'introduce' }>
@@ -69,13 +70,16 @@ export class SessionManager {
     })
     this.routeCalls = this.#createRouteCalls()
     this.notices = new LeavingNotices({
-      lasts: (session) => context.routes.table.get(session) !== undefined,
+      lasts: (session) => this.#canMigrate(session),
       isReady: (session, now) =>
-        !context.awaitsSessions() &&
-        (context.routes.table.get(session) === undefined || context.mayMove(now)),
+        !context.awaitsSessions() && (!this.#canMigrate(session) || context.mayMove(now)),
       notify: (session, now) =>
         this.notify(session, { kind: 'leaving', forMs: this.#leavesIn(now) ?? 0 }, now),
     })
+  }
+
+  #canMigrate(session: SessionNumber): boolean {
+    return this.isRemote(session) && this.#context.routes.table.get(session) !== undefined
   }
 
   #createRouteCalls(): RouteCalls {
@@ -90,6 +94,10 @@ export class SessionManager {
       }),
       takesSessions: (now) =>
         authorityMs(now) > 0 && (this.#leavesIn(now) === undefined || awaitsSessions()),
+      takesLink: (host) =>
+        this.hasRoomForLinks &&
+        membership.view?.members.find(({ node }) => node === self)?.incarnation === host,
+      onOwnClock: (ms) => lengthenForDrift(Math.min(ms, TIMEOUT_MS_MAX), this.#context.rho()),
       promiseMs: () => membership.timing.promiseMs,
       onAttachRefused: (id, now) => this.lifetimes.onAttachRefused(id, now),
       onServing: ({ id }) => onServing(id),
@@ -103,9 +111,10 @@ export class SessionManager {
     this.#admission.open(opening, now)
   }
 
-  pin(input: PinInput, now: Instant): void {
-    const open = this.#sessions.get(input.session)
-    if (open !== undefined) this.routeCalls.pin(open, input, now)
+  /** The keepalive thread fails over if the program blocks. */
+  onRouteLost(session: SessionNumber): void {
+    for (const one of [session, this.#sessions.get(session)?.side ?? 0])
+      if (this.#sessions.has(one)) this.#context.outbox.notify(one, { kind: 'route-lost' })
   }
 
   #welcome(session: SessionNumber, now: Instant): void {
@@ -140,19 +149,19 @@ export class SessionManager {
     if (isDrained === this.#isDrained) return
     this.#isDrained = isDrained
     if (isDrained) this.leave(now)
-    else this.#endIdleSessions(now)
+    else this.#resume(now)
   }
 
-  /**
-   * Ends the sessions without locks that were told to use another node, so that their programs can connect again.
-   */
-  #endIdleSessions(now: Instant): void {
-    const { engine } = this.#context
-    if (this.#leavesIn(now) === undefined) this.notices.end()
-    for (const session of this.#sessions.numbers()) {
-      const isIdle = !engine.holds(session) && engine.countsOf(session).waiting === 0
+  /** A client of 0.5.0 cannot hear `staying`. So the sessions without locks end, and their programs connect again. */
+  #resume(now: Instant): void {
+    const { engine, routes, outbox } = this.#context
+    if (this.#leavesIn(now) !== undefined) return
+    this.notices.end()
+    for (const { session, isEmbedded, isSpare } of [...this.#sessions.values()]) {
+      const isInUse = engine.sizeOf(session) > 0 || routes.table.get(session)?.links.length
       const detail = 'the node takes new locks again: connect anew'
-      if (isIdle) this.lifetimes.endByNode(session, 'node-stopped', now, detail)
+      if (isInUse || isEmbedded || isSpare) outbox.notify(session, { kind: 'staying' })
+      else this.lifetimes.endByNode(session, 'node-stopped', now, detail)
     }
   }
 
@@ -168,10 +177,13 @@ export class SessionManager {
       case 'ping':
         this.#context.outbox.notify(session, this.#pings.answer(open, call, now))
         break
+      // The gateway answers `reopen`.
+      case 'reopen':
       case 'close':
         break
       case 'ticket':
       case 'spare':
+      case 'link':
       case 'attach':
       case 'confirm':
       case 'reclaim':
@@ -245,32 +257,31 @@ export class SessionManager {
     return this.#sessions.values()
   }
 
-  /** False for a standby connection, a direct session (branch), or an unconfirmed route. */
+  /** False for a side connection, a link, or an unconfirmed route. */
   isListed(open: OpenSession): boolean {
-    return open.branchOf === undefined && this.#isInUse(open)
+    return this.#context.routes.table.get(open.session)?.home === undefined && this.#isInUse(open)
   }
 
-  #isInUse({ session, isStandby, refusal }: OpenSession): boolean {
+  #isInUse({ session, isSpare, refusal }: OpenSession): boolean {
     if (refusal !== undefined) return false
-    return !isStandby && this.#context.routes.table.get(session)?.phase !== 'attached'
+    return !isSpare && this.#context.routes.table.get(session)?.phase !== 'attached'
   }
 
   /** The sessions whose `idOf` has this prefix. Includes disconnected ones, which may be failing over. */
   findById(id: string): readonly SessionNumber[] {
     const open = [...this.#sessions.values()].filter((one) => this.#isInUse(one))
     const ended = [...this.#context.routes.table.all()].filter(({ phase }) => phase !== 'replaced')
-    const found = [...open, ...ended].filter((one) => (one.branchOf ?? one.id)?.startsWith(id))
+    const found = [...open, ...ended].filter((one) => one.id?.startsWith(id))
     return found.map(({ session }) => session)
   }
 
   /** The id by which operators know an open session, or an ended one whose route is still there. */
   idOf(session: SessionNumber): string | undefined {
-    const known = this.#sessions.get(session) ?? this.#context.routes.table.get(session)
-    return known?.branchOf ?? known?.id
+    return (this.#sessions.get(session) ?? this.#context.routes.table.get(session))?.id
   }
 
-  /** True while there is enough session capacity that branches cannot displace other clients. */
-  get hasRoomForBranches(): boolean {
+  /** True while there is enough session capacity that links cannot displace other clients. */
+  get hasRoomForLinks(): boolean {
     return this.#sessions.size < this.#context.limits.sessionsMax / 2
   }
 

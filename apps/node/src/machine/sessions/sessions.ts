@@ -26,10 +26,8 @@ export interface OpenSession {
   side?: SessionNumber
   /** Stable for the session's lifetime. Absent until the handshake. */
   id: string | undefined
-  /** For a direct session (branch): the id of the client's primary session. Operators see only that id. */
-  branchOf: string | undefined
-  /** True for a standby connection, which only waits for an `attach`. */
-  isStandby: boolean
+  /** True for a connection that has said that it has no session of its own. */
+  isSpare: boolean
   /** Why the node takes no new session. Set until the first call shows what the connection is for. */
   refusal?: string | undefined
   /** These two are as in the input `session-opened`. */
@@ -85,8 +83,7 @@ export class Sessions {
       pingedAt: now,
       block: undefined,
       id: undefined,
-      branchOf: undefined,
-      isStandby: false,
+      isSpare: false,
       hasCalled: false,
       ...links,
     }

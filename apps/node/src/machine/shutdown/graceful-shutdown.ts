@@ -10,6 +10,7 @@
 
 import type { Membership } from '@holdfast/membership'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import { TIMEOUT_MS_MAX } from '@holdfast/session/internal'
 import type { LockLayer } from '../locks/lock-layer.ts'
 import { isAlone, othersStay } from '../model/engine-view.ts'
 import type { NodeInput, SessionNumber } from '../model/inputs.ts'
@@ -34,12 +35,17 @@ export interface ShutdownContext {
   isActing(): boolean
 }
 
+interface AwaitedRoute {
+  readonly route: Route
+  readonly until: Instant
+}
+
 export class GracefulShutdown {
   readonly times: ShutdownDeadlines
   readonly #node: ShutdownContext
   /** The session that was last waited for. It saves a search at each input. */
   #awaited: SessionNumber | undefined
-  #withPersistentLocks: readonly Route[] = []
+  #withPersistentLocks: readonly AwaitedRoute[] = []
 
   constructor(node: ShutdownContext, drainMs: Millis | undefined) {
     this.#node = node
@@ -121,7 +127,10 @@ export class GracefulShutdown {
     const isEarly = this.times.leavesIn(now) !== 0
     const isAwaited = (session: SessionNumber): boolean =>
       sessionManager.isRemote(session) &&
-      (isEarly || locks.engine.holds(session) || locks.engine.countsOf(session).waiting > 0)
+      (isEarly ||
+        locks.engine.holds(session) ||
+        locks.engine.countsOf(session).waiting > 0 ||
+        Boolean(routes.table.get(session)?.links.length))
     if (this.#awaited !== undefined && isAwaited(this.#awaited)) return true
     for (const { session } of routes.table.all()) {
       this.#awaited = session
@@ -134,10 +143,10 @@ export class GracefulShutdown {
     const { sessionManager, locks, saving } = this.#node
     if (this.willSave && locks.isRecovered) saving.begin(now)
     else sessionManager.lifetimes.closeAll('node-stopped', now)
-    this.#withPersistentLocks = [...this.#node.routes.table.all()].filter(
-      ({ session, extendedUntil }) =>
-        extendedUntil > now && locks.engine.hasPersistentLocks?.(session),
-    )
+    // Only its home knows the lease of a link.
+    this.#withPersistentLocks = [...this.#node.routes.table.all()]
+      .map((route) => ({ route, until: route.home ? now + TIMEOUT_MS_MAX : route.extendedUntil }))
+      .filter(({ route, until }) => until > now && locks.engine.hasPersistentLocks?.(route.session))
   }
 
   /** Only its own node turns a session's persistent locks into orphans. So it stays for the extension, and the poll. */
@@ -145,8 +154,8 @@ export class GracefulShutdown {
     const { self, membership, locks, outbox } = this.#node
     const { promiseMs } = membership.timing
     if (!othersStay(membership.view, self) || this.#isQuiet) return false
-    const isAwaited = ({ phase, extendedUntil }: Route): boolean =>
-      phase !== 'replaced' && now < extendedUntil + promiseMs
+    const isAwaited = ({ route, until }: AwaitedRoute): boolean =>
+      route.phase !== 'replaced' && now < until + promiseMs
     if (!this.#withPersistentLocks.some(isAwaited)) return false
     if (this.times.postpone(now))
       outbox.observe({ kind: 'handing-over', locks: locks.engine.lockCount })
@@ -161,12 +170,15 @@ export class GracefulShutdown {
     if (!sessionManager.isBacklogEmpty(now) || !this.#doMastersKnowOrphans) return false
     // The last members would keep the locks of those who left before. Their successors wait instead (T7).
     if (!othersStay(membership.view, self) && !routes.registry.pending.isEmpty) return true
-    return routes.registrations.entries().length > 0
+    // The home of a link waits for it (K5).
+    return routes.registrations.entries().length + routes.links.links.size > 0
   }
 
   /** In a single-node cluster the node remains the master of its orphans, even after saving them. */
   get #isQuiet(): boolean {
-    const { sessionManager, locks, saving } = this.#node
+    const { sessionManager, locks, saving, routes } = this.#node
+    // The locks of links depend on the leases that this node has granted.
+    if (routes.links.homes.size > 0) return false
     // The reservation of an unlocked persistent lock would return as an orphan.
     if (!sessionManager.isQuiet || locks.engine.reserved.unwanted.size > 0) return false
     if (this.#endsOrphans) return locks.engine.hasOnlyOrphans === true

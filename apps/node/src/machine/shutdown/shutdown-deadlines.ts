@@ -34,7 +34,7 @@ const DRAIN_MS_MAX: Millis = 3_500
  */
 const LEASE_DRAIN_FACTOR = 4 / 3
 /** The drain period stops restarting after this much total extension. */
-const MOVE_MS_MAX: Millis = 60_000
+const FAILOVER_MS_MAX: Millis = 60_000
 /** The wait for programs ends at least this long before the time limit, for the last leases and the leave message. */
 const RESERVE_MS: Millis = 2_000
 /** Even without a time limit, a program that never fails over must not keep the node for ever. */
@@ -133,7 +133,7 @@ export class ShutdownDeadlines {
    * handover of many locks takes longer by nature, and restarts that period.
    */
   isLate(now: Instant, isHandingOver: boolean): boolean {
-    if (this.#hasManyLocks && isHandingOver) return this.#prolongedMs >= MOVE_MS_MAX / 4
+    if (this.#hasManyLocks && isHandingOver) return this.#prolongedMs >= FAILOVER_MS_MAX / 4
     return this.#prolongedMs > 0 || (this.leavesIn(now) ?? this.#drainMs) <= (2 / 3) * this.#drainMs
   }
 
@@ -158,7 +158,7 @@ export class ShutdownDeadlines {
   prolong(isMoving: boolean, now: Instant): boolean {
     if (isMoving) this.#movedAt = now
     if (this.#isDrainTimeOver || this.isGone || this.leavesIn(now) !== 0) return false
-    if (now - this.#movedAt > this.#drainMs / 2 || this.#prolongedMs >= MOVE_MS_MAX) return false
+    if (now - this.#movedAt > this.#drainMs / 2 || this.#prolongedMs >= FAILOVER_MS_MAX) return false
     this.#prolongedMs += now - (this.#startedAt ?? now)
     this.#startedAt = now
     return true

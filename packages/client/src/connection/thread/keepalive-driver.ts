@@ -60,15 +60,25 @@ export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
   ): KeepaliveDriver | undefined {
     adoptHosts(nodes.hosts)
     adoptCa(nodes.dialing.tls ?? {})
-    return KeepaliveDriver.start(watched, published, dialsOf(nodes, published.state.opened.node))
+    return KeepaliveDriver.#start(watched, published, dialsOf(nodes, published.state.opened.node))
   }
 
-  static start(
+  /** The same in the thread of an embedded node, to which `dial` leads. */
+  static renewEmbedded(
+    watched: Watched,
+    dial: () => Promise<SessionPort>,
+  ): KeepaliveDriver | undefined {
+    const { published } = watched.known
+    const port = new SidePort(dial, '', published?.state.opened.node ?? '')
+    return published && KeepaliveDriver.#start(watched, published, { port, dial, isEmbedded: true })
+  }
+
+  static #start(
     watched: Watched,
     published: PublishedState,
-    { port, dial, others, pinnedUntil }: Dials,
+    { port, dial, others, isEmbedded = false }: Dials,
   ): KeepaliveDriver | undefined {
-    const { ofSession, secret, introduction, limits } = watched.request
+    const { words, secret, introduction, limits } = watched.request
     const { version, shared, wall } = published
     const now = (): Instant => watched.now()
     // The program's thread checks the lease, so this thread does not need the boot clock.
@@ -76,8 +86,8 @@ export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
       now,
       readings: () => ({ monotonic: now(), uptime: now, wall: timeOfDay() }),
     })
-    const memory = new ThreadMemory(ofSession)
-    // C2: after a take-over, no lease of the program's own route may count.
+    const memory = new ThreadMemory(words)
+    // C2: the thread that has taken the session over may have left the program's route.
     if (memory.isTaken) return undefined
     const shiftMs = shared - published.now
     const jumpMs = timeOfDay() - wall - (now() - shared)
@@ -85,21 +95,15 @@ export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
       {
         state: shifted(published.state, shiftMs),
         lostMs: jumpMs < JUMP_MS_MIN ? 0 : jumpMs,
-        ...{
-          secret,
-          introduction,
-          limits,
-          first: { connection: FIRST },
-          routes: memory,
-          pinnedUntil,
-        },
+        ...{ secret, introduction, limits, first: FIRST, routes: memory, isEmbedded },
         takeOver(ledger) {
-          if (!memory.takeOver(version)) return false
+          if (!memory.takeOver(version)) return undefined
           watched.catchUp()
+          const { log = new Uint8Array(), published: last = published } = watched.known
           const reader = new MirrorReader()
-          if (!memory.read(watched.known.log ?? new Uint8Array(), reader)) return false
+          if (!memory.read(log, reader)) return undefined
           reader.restore(ledger, shiftMs)
-          return true
+          return Math.max(last.state.baseUntil, last.state.extendedUntil) + last.shared - last.now
         },
       },
       now(),
@@ -133,7 +137,7 @@ export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
     else if (output.kind === 'news') {
       if (output.news.kind === 'answered') {
         this.renewedAt = output.news.at
-        Atomics.add(watched.request.ofProgram, RENEWALS, 1)
+        Atomics.add(watched.request.words, RENEWALS, 1)
       }
       this.#post({ ...output.news, version })
     } else {
@@ -154,17 +158,20 @@ export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
   }
 
   #post(message: LeaseUpdate | FoundMembers): void {
-    const { port, ofSession } = this.#parts.watched.request
+    const { port, words } = this.#parts.watched.request
     port.postMessage(message)
-    Atomics.add(ofSession, UPDATES, 1)
+    Atomics.add(words, UPDATES, 1)
   }
 }
 
-function shifted({ baseUntil, extension, lastGrant, ...rest }: RouteState, ms: number): RouteState {
+function shifted(
+  { baseUntil, extendedUntil, lastGrant, ...rest }: RouteState,
+  ms: number,
+): RouteState {
   return {
     ...rest,
     baseUntil: baseUntil + ms,
-    extension: { ...extension, at: extension.at + ms, until: extension.until + ms },
+    extendedUntil: extendedUntil + ms,
     lastGrant: lastGrant && { ...lastGrant, at: lastGrant.at + ms },
   }
 }
@@ -174,8 +181,7 @@ interface Dials {
   readonly port: SessionPort
   readonly dial: DialNext
   readonly others?: OtherNodes | undefined
-  /** As in `FailoverOptions`. */
-  readonly pinnedUntil?: () => Instant
+  readonly isEmbedded?: boolean
 }
 
 type DialOwn = (signal: AbortSignal) => Promise<SessionPort>

@@ -3,8 +3,8 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import type { Instant, Millis } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
-import type { RoutedOptions, RouteState, StandInNews } from '@holdfast/session/internal'
-import { LONG_BLOCK_MS } from '@holdfast/session/internal'
+import type { RoutedOptions, RouteState, LeaseNews } from '@holdfast/session/internal'
+import { LONG_BLOCK_MS, slackUntil } from '@holdfast/session/internal'
 import type { TransportModule } from '@holdfast/transport'
 import { adoptHosts, knownHosts } from '@holdfast/transport/internal'
 import { sharedNow, timeOfDay } from '@holdfast/transport/timers'
@@ -14,18 +14,20 @@ import { withFreshCa, withLastCa } from '../fresh-ca.ts'
 import type { Keepalive, KeepaliveLink } from '../keepalive-contract.ts'
 import type { OtherNodes } from '../node-discovery.ts'
 import type { PortWithToken } from '../token-reporting.ts'
-import { ProgramMemory, type Words } from './session-memory.ts'
+import { lastTurn } from './last-turn.ts'
+import { ProgramMemory } from './session-memory.ts'
 import { shareCas, threadPort } from './start-thread.ts'
 import {
   type FoundMembers,
+  HAS_LOCKS,
   type LeaseUpdate,
   type LoadRequest,
   type Nodes,
   RENEWALS,
-  SESSIONS_WITH_LOCKS,
   type ToThread,
   UPDATES,
   type WatchRequest,
+  WORDS,
 } from './thread-messages.ts'
 
 /** How often the thread gets the newest token and addresses. */
@@ -61,11 +63,29 @@ export async function loadInThread(transport: TransportModule): Promise<void> {
   await new Promise((resolve) => port1.on('message', resolve).once('close', resolve))
 }
 
+/** The request for a thread, without its port. */
+export function watchRequestOf(
+  { offer, introduction, limits }: RoutedOptions,
+  mayBlockMs: Millis,
+): Omit<WatchRequest, 'port'> {
+  const turnAt = lastTurn()
+  // Only watched sessions report their turns.
+  turnAt[0] = sharedNow()
+  return {
+    ...{ turnAt, mayBlockMs, introduction, secret: offer?.secret ?? '' },
+    words: new Int32Array(new SharedArrayBuffer(WORDS * Int32Array.BYTES_PER_ELEMENT)),
+    // With a cap, a hung program keeps its locks only for the base lease beyond it.
+    limits: mayBlockMs < Infinity ? { ...limits, sessionTimeoutMs: 0 } : limits,
+  }
+}
+
 export class ThreadKeepalive implements Keepalive {
   readonly settings: KeepaliveSettings
-  readonly ofProgram: Int32Array = new Int32Array(new SharedArrayBuffer(8))
-  readonly turnAt: Float64Array = new Float64Array(new SharedArrayBuffer(8))
-  #renewals: number | undefined = 0
+  readonly #sharedTurnAt = lastTurn()
+  #turnAt: Instant = sharedNow()
+  /** The words of the newest session. */
+  #words: Int32Array | undefined
+  #renewals = 0
   #refreshedAt: Instant = sharedNow()
 
   constructor(settings: KeepaliveSettings) {
@@ -74,38 +94,26 @@ export class ThreadKeepalive implements Keepalive {
 
   onTurn(): void {
     const now = sharedNow()
-    const blockedMs = now - (this.turnAt[0] as Instant)
+    const [blockedMs, renewals] = [now - this.#turnAt, this.#words?.[RENEWALS] ?? 0]
     // In a pause of the whole process, the thread renews nothing.
-    const wasRenewed = this.ofProgram[RENEWALS] !== this.#renewals
-    this.turnAt[0] = now
-    this.#renewals = this.ofProgram[RENEWALS]
-    if (blockedMs < LONG_BLOCK_MS || !wasRenewed) return
+    const wasRenewed = renewals > this.#renewals
+    this.#turnAt = now
+    this.#sharedTurnAt[0] = now
+    this.#renewals = renewals
+    if (blockedMs < LONG_BLOCK_MS || !wasRenewed || this.#words?.[HAS_LOCKS] === 0) return
     const text = `this program blocked with locks.
 Its event loop did not run for ${Math.round(blockedMs / 1_000)} s, so it could release none of them.
 Move long synchronous work to a worker, or limit it with mayBlockMs.`
     process.emitWarning(text, 'HoldfastBlockWarning')
   }
 
-  watch(
-    options: RoutedOptions,
-    route: number,
-    portOf: PortOf,
-    now: () => Instant,
-  ): KeepaliveLink | undefined {
-    if (options.offer === undefined) return undefined
+  watch(options: RoutedOptions, route: number, portOf: PortOf, now: () => Instant): KeepaliveLink {
     const { mayBlockMs, others } = this.settings
-    // Only watched sessions report their turns.
-    if (this.ofProgram[SESSIONS_WITH_LOCKS] === 0) this.turnAt[0] = sharedNow()
-    const request: Omit<WatchRequest, 'port'> = {
-      ...{ ofProgram: this.ofProgram, turnAt: this.turnAt, mayBlockMs },
-      ofSession: new Int32Array(new SharedArrayBuffer(12)),
-      secret: options.offer.secret,
-      introduction: options.introduction,
-      // With a cap, a hung program keeps its locks only for the base lease beyond it.
-      limits: mayBlockMs < Infinity ? { ...options.limits, sessionTimeoutMs: 0 } : options.limits,
-    }
+    const request = watchRequestOf(options, mayBlockMs)
+    this.#words = request.words
+    this.#turnAt = sharedNow()
     let watcher: MessagePort | undefined
-    return new SessionLink(request, route, now, {
+    return new SessionLink(request.words, route, now, {
       newPort() {
         const thread = threadPort()
         if (thread === undefined || thread === watcher) return undefined
@@ -155,12 +163,12 @@ type PortOf = (connection: number) => RedialablePort | undefined
 interface LinkOwner {
   /** Lets a thread that has started since the last call watch the session, and returns the port to it. */
   newPort(): MessagePort | undefined
-  nodesOf(connection: number): Nodes | undefined
-  onMembers(found: FoundMembers): void
+  nodesOf?(connection: number): Nodes | undefined
+  onMembers?(found: FoundMembers): void
 }
 
 export class SessionLink extends ProgramMemory implements KeepaliveLink {
-  readonly #ofSession: Int32Array
+  readonly #words: Int32Array
   readonly #now: () => Instant
   #owner: LinkOwner | undefined
   /** Absent until a thread has started. */
@@ -169,18 +177,12 @@ export class SessionLink extends ProgramMemory implements KeepaliveLink {
   #told = { connection: 0, at: -Infinity }
   #updates = 0
 
-  constructor(
-    shared: Words & { readonly port?: MessagePort },
-    route: number,
-    now: () => Instant,
-    owner?: LinkOwner,
-  ) {
-    super(shared, route, (log) => {
+  constructor(words: Int32Array, route: number, now: () => Instant, owner: LinkOwner) {
+    super(words, route, (log) => {
       this.#log = log
       this.#port?.postMessage({ log } satisfies ToThread)
     })
-    this.#ofSession = shared.ofSession
-    this.#port = shared.port
+    this.#words = words
     this.#now = now
     this.#owner = owner
   }
@@ -189,9 +191,11 @@ export class SessionLink extends ProgramMemory implements KeepaliveLink {
     this.#followThread()
     // In this order, a pause between the readings makes the thread underestimate the lease.
     const [shared, now] = [sharedNow(), this.#now()]
-    const published = { state, version: this.version, now, shared, wall: timeOfDay() }
+    const times = { now, shared, wall: timeOfDay(), slackUntil: -Infinity }
+    if (state.phase === 'serving') times.slackUntil = slackUntil(state) + shared - now
+    const published = { state, version: this.version, ...times }
     const isKnown = state.connection === this.#told.connection && now < this.#told.at + NODES_MS
-    const nodes = isKnown ? undefined : this.#owner?.nodesOf(state.connection)
+    const nodes = isKnown ? undefined : this.#owner?.nodesOf?.(state.connection)
     if (nodes !== undefined) this.#told = { connection: state.connection, at: now }
     this.#port?.postMessage({ published, ...(nodes && { nodes }) } satisfies ToThread)
   }
@@ -207,31 +211,25 @@ export class SessionLink extends ProgramMemory implements KeepaliveLink {
   }
 
   /** The thread's lease updates since the last call, converted to the clock of `now`. */
-  readNews(now: Instant): Iterable<StandInNews> {
-    const updates = Atomics.load(this.#ofSession, UPDATES)
+  readNews(now: Instant): Iterable<LeaseNews> {
+    const updates = Atomics.load(this.#words, UPDATES)
     if (updates === this.#updates || this.#port === undefined) return NOTHING
     this.#updates = updates
-    return readLeaseUpdates(this.#port, now, this.confirmedVersion, this.#owner?.onMembers)
+    return this.#read(this.#port, now)
+  }
+
+  *#read(port: MessagePort, now: Instant): Iterable<LeaseNews> {
+    for (;;) {
+      const update: LeaseUpdate | FoundMembers | undefined = receiveMessageOnPort(port)?.message
+      if (update === undefined) return
+      if (update.kind === 'members') this.#owner?.onMembers?.(update)
+      else if (update.version >= this.confirmedVersion)
+        yield update.kind === 'ended' ? update : { ...update, at: now - (sharedNow() - update.at) }
+    }
   }
 
   close(): void {
     this.#port?.close()
     this.#owner = undefined
-  }
-}
-
-/** The lease updates that another thread has posted, converted to the clock of `now`. */
-export function* readLeaseUpdates(
-  port: MessagePort,
-  now: Instant,
-  fromVersion = 0,
-  onMembers?: LinkOwner['onMembers'],
-): Iterable<StandInNews> {
-  for (;;) {
-    const update: LeaseUpdate | FoundMembers | undefined = receiveMessageOnPort(port)?.message
-    if (update === undefined) return
-    if (update.kind === 'members') onMembers?.(update)
-    else if ((update.version ?? 0) >= fromVersion)
-      yield update.kind === 'ended' ? update : { ...update, at: now - (sharedNow() - update.at) }
   }
 }

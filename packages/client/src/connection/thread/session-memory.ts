@@ -11,7 +11,7 @@ import type {
   SharedMemory,
 } from '@holdfast/session/internal'
 import { ByteReader, ByteWriter, createCodec } from '@holdfast/transport/internal'
-import { LENGTH, OWNER, SESSIONS_WITH_LOCKS } from './thread-messages.ts'
+import { HAS_LOCKS, LENGTH, OWNER } from './thread-messages.ts'
 
 /** The flags of `OWNER`. Its higher bits count attaches and confirms. */
 const CLAIMED = 1
@@ -30,67 +30,61 @@ const writer = new ByteWriter()
 
 const versionOf = (owner: number): number => Math.floor(owner / ROUTE)
 
-export interface Words {
-  readonly ofSession: Int32Array
-  readonly ofProgram: Int32Array
-}
-
 /** The program's side. `onLog` must tell the thread of the new log before it returns. */
 export class ProgramMemory implements Omit<SharedMemory, 'publish' | 'readNews'> {
   /** The thread's lease updates for an earlier version are about a route that the program has left (C2). */
   confirmedVersion = 0
-  readonly #words: Words
+  readonly #words: Int32Array
   readonly #onLog: (log: Uint8Array) => void
   #log: Uint8Array = new Uint8Array()
   #length = 0
   #isClaimed = false
   #hasLocks = false
 
-  constructor(words: Words, route: number, onLog: (log: Uint8Array) => void) {
+  constructor(words: Int32Array, route: number, onLog: (log: Uint8Array) => void) {
     this.#words = words
     this.#onLog = onLog
-    Atomics.store(words.ofSession, OWNER, route * ROUTE)
+    Atomics.store(words, OWNER, route * ROUTE)
   }
 
   get version(): number {
-    return versionOf(Atomics.load(this.#words.ofSession, OWNER))
+    return versionOf(Atomics.load(this.#words, OWNER))
   }
 
   claim(): boolean {
-    this.#isClaimed = (Atomics.or(this.#words.ofSession, OWNER, CLAIMED) & TAKEN) === 0
+    this.#isClaimed = (Atomics.or(this.#words, OWNER, CLAIMED) & TAKEN) === 0
     return this.#isClaimed
   }
 
   release(): void {
     this.#isClaimed = false
-    this.#words.ofSession[LENGTH] = this.#length
-    const owner = Atomics.and(this.#words.ofSession, OWNER, ~CLAIMED)
+    this.#words[LENGTH] = this.#length
+    const owner = Atomics.and(this.#words, OWNER, ~CLAIMED)
     this.#count(this.#length > 0 && (owner & HALTED) === 0)
   }
 
   #count(hasLocks: boolean): void {
     if (hasLocks === this.#hasLocks) return
     this.#hasLocks = hasLocks
-    Atomics.add(this.#words.ofProgram, SESSIONS_WITH_LOCKS, hasLocks ? 1 : -1)
+    Atomics.store(this.#words, HAS_LOCKS, Number(hasLocks))
   }
 
   nextRoute(): number {
-    return versionOf(Atomics.add(this.#words.ofSession, OWNER, ROUTE)) + 1
+    return versionOf(Atomics.add(this.#words, OWNER, ROUTE)) + 1
   }
 
   confirm(route: number): boolean {
-    const { ofSession } = this.#words
-    const owner = Atomics.load(ofSession, OWNER)
+    const owner = Atomics.load(this.#words, OWNER)
     const next = (route + 1) * ROUTE + CLAIMED
     if (versionOf(owner) !== route) return false
-    if (Atomics.compareExchange(ofSession, OWNER, owner, next) !== owner) return false
+    if (Atomics.compareExchange(this.#words, OWNER, owner, next) !== owner) return false
     this.#isClaimed = true
     this.confirmedVersion = route + 1
     return true
   }
 
   halt(): void {
-    Atomics.or(this.#words.ofSession, OWNER, HALTED)
+    Atomics.or(this.#words, OWNER, HALTED)
     this.#count(false)
   }
 
@@ -145,17 +139,12 @@ export class ProgramMemory implements Omit<SharedMemory, 'publish' | 'readNews'>
 export class ThreadMemory {
   readonly #words: Int32Array
 
-  constructor(ofSession: Int32Array) {
-    this.#words = ofSession
+  constructor(words: Int32Array) {
+    this.#words = words
   }
 
   get isTaken(): boolean {
     return (Atomics.load(this.#words, OWNER) & TAKEN) !== 0
-  }
-
-  /** True once the program has ended the session. */
-  get isHalted(): boolean {
-    return (Atomics.load(this.#words, OWNER) & HALTED) !== 0
   }
 
   /** False while the program has claimed the session, and if it has attached or confirmed since that version. */

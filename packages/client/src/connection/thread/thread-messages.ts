@@ -3,7 +3,7 @@
 import type { MessagePort } from 'node:worker_threads'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
-import type { ClientLimits, NodeStatus, RouteState, StandInNews } from '@holdfast/session/internal'
+import type { ClientLimits, NodeStatus, RouteState, LeaseNews } from '@holdfast/session/internal'
 import type { TransportModule } from '@holdfast/transport'
 import type { HostRecords } from '@holdfast/transport/internal'
 import type { Dialing } from '../dial.ts'
@@ -13,25 +13,21 @@ export const OWNER = 0
 export const LENGTH = 1
 /** How many messages the thread has posted. */
 export const UPDATES = 2
-/** The words of a program. */
-export const SESSIONS_WITH_LOCKS = 0
-/** How often the thread has renewed a lease. */
-export const RENEWALS = 1
+/** 1 while the log has a lock or a call. */
+export const HAS_LOCKS = 3
+/** How often the thread has renewed the lease. */
+export const RENEWALS = 4
+export const WORDS = 5
 
-/** What a thread needs to take a session over. */
-export interface SharedSessionParts {
+/** Asks a thread to keep a session alive whenever its program blocks, until `port` closes. */
+export interface WatchRequest {
   /** Takes `ToThread`, and gives `LeaseUpdate` and `FoundMembers`. */
   readonly port: MessagePort
-  readonly ofSession: Int32Array
-  readonly ofProgram: Int32Array
+  readonly words: Int32Array
   readonly secret: string
   readonly introduction: SessionCall | undefined
   readonly limits: ClientLimits
-}
-
-/** Asks the thread to keep a session alive whenever its program blocks, until `port` closes. */
-export interface WatchRequest extends SharedSessionParts {
-  /** One number: the `sharedNow` of a recent turn of the program's event loop. */
+  /** See `lastTurn`. */
   readonly turnAt: Float64Array
   readonly mayBlockMs: Millis
 }
@@ -69,6 +65,8 @@ export interface PublishedState {
   readonly now: Instant
   readonly shared: Instant
   readonly wall: Millis
+  /** Until when the lease has slack, by `sharedNow`. */
+  readonly slackUntil: Instant
 }
 
 /** The newest value of each field counts. */
@@ -79,11 +77,11 @@ export interface ToThread {
 }
 
 /** Its time is the program's `sharedNow`. `version`: of the state from which the thread has begun. */
-export type LeaseUpdate = StandInNews & { readonly version?: number }
+export type LeaseUpdate = LeaseNews & { readonly version: number }
 
 /** A session as the thread knows it. */
 export interface Watched {
-  readonly request: SharedSessionParts
+  readonly request: WatchRequest
   readonly known: ToThread
   /** The program's `sharedNow`, or a little less: Bun and Deno restart that clock in each thread. */
   now(): Instant

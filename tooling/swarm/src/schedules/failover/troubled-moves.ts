@@ -7,7 +7,7 @@ import { withFrequentMoves } from './move-races.ts'
 import { delayLink } from './moves.ts'
 
 /** As `limits.md` states it. */
-const MOVE_MS_MAX = 60_000
+const FAILOVER_MS_MAX = 60_000
 /** How often a script polls for clients in failover, ms. */
 const POLL_MS = 2
 
@@ -66,7 +66,7 @@ export const moveNeverEnds: Schedule = {
     const { promiseMs } = world.timing
     // The world is long, so its clients are few and slow.
     const workload = { ...world.workload, thinkMs: promiseMs, holdMs: 8 * promiseMs }
-    const faultMs = MOVE_MS_MAX + 2 * world.boundMs
+    const faultMs = FAILOVER_MS_MAX + 2 * world.boundMs
     const clients = world.clients.slice(0, 3)
     return {
       ...world,
@@ -99,7 +99,7 @@ function holdUpRecovery(stage: Stage): void {
       stage.atEnd(() => client?.breakMoves(false))
       const dying = random.pick(stage.others())
       stage.after(promiseMs, () => dying.crash())
-      stage.expectRecovery(MOVE_MS_MAX + world.options.boundMs, () =>
+      stage.expectRecovery(FAILOVER_MS_MAX + world.options.boundMs, () =>
         missingRecovery(stage.others(dying)),
       )
     },

@@ -1,5 +1,5 @@
 /**
- * The session lease granted by one node: until when the program may rely on its locks. Each pong renews it.
+ * The session lease: until when the program may rely on its locks. Each pong renews it.
  *
  * Invariant: the lease expires on the client before the cluster can free the locks. So it is counted from
  * when the ping was sent, and shortened for clock drift, detected clock jumps and `guardMs`. If it were
@@ -7,10 +7,10 @@
  * lock already granted to another.
  *
  * The *base lease* ends with the node's own, and so shows the node's health. The session timeout adds an
- * *extension*, which only postpones the expiry (T1 in `moves.md`).
+ * *extension*, which only postpones the expiry (T1 in `failover.md`). A failover never shortens the lease (C2).
  */
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { Event, StandInNews } from '../contract/session-types.ts'
+import type { Event, LeaseNews } from '../contract/session-types.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
 import { maxPingInterval } from '../model/limits.ts'
 import { ClockJumps } from './clock-jumps.ts'
@@ -22,12 +22,10 @@ import { ClockJumps } from './clock-jumps.ts'
  */
 const RHO = 0.01
 /**
- * A node is suspected when the lease has not been renewed for this fraction of its duration. The rest is the
- * time left for failover.
+ * A node is suspected when the lease has not been renewed for this fraction of the base lease. The rest is the time left
+ * for failover. A session with an extension has more time, and waits for up to twice as long.
  */
 const SUSPECT_PART = 1 / 3
-/** A session that has another node's offer waits for its own until this fraction of the lease is left. */
-const RESERVE_PART = 1 / 4
 /** A healthy node renews within this fraction of the lease. It is also the usual interval of pings. */
 const RENEWAL_PART = 1 / 5
 /** Two pongs backed by the same node lease differ by less than this fraction of their duration. */
@@ -38,6 +36,12 @@ const GROWTH_PART = 1 / 20
  */
 const CREEP_PART = 1 / 3
 const PING_MS_MIN: Millis = 20
+/** How much longer the interval between pings is while nothing depends on the base lease. */
+export const RELAXED_PACE = 2.5
+/** The interval between pings while the new node's lease has to catch up with the last one's. */
+export const CATCH_UP_MS: Millis = 100
+/** The event loop reads its sockets before it fires a timer of this length. */
+export const SECOND_LOOK_MS: Millis = 20
 const NEVER: Instant = Number.NEGATIVE_INFINITY
 
 /** A ping without an answer. */
@@ -73,10 +77,18 @@ interface Extension {
 
 const NONE: Extension = { at: 0, forMs: 0, until: NEVER }
 
+/** What another thread needs to continue a lease. */
+export type LeaseState = Pick<SessionLease, 'baseUntil' | 'extendedUntil' | 'lastGrant'>
+
+/** Until then the lease has *slack*: so much time that neither pings nor the keepalive thread need hurry. */
+export function slackUntil({ extendedUntil, lastGrant }: LeaseState): Instant {
+  return extendedUntil - 2 * (lastGrant?.authorityMs ?? Infinity)
+}
+
 export class SessionLease {
   baseUntil: Instant = NEVER
-  /** The extension that the program relies on. */
-  extension: Extension = NONE
+  /** The end of the extension that the program relies on, or of the lease that it has kept from its last route. */
+  extendedUntil: Instant = NEVER
   /** The longest extension that the node has recorded. It counts only once the route is registered (T2). */
   offer: Extension = NONE
   /** The last lease grant that clearly extended all earlier ones, and when it was requested. */
@@ -88,13 +100,11 @@ export class SessionLease {
   end: SessionEnd | undefined
   /** How many pings were sent since the last renewal. */
   pingsWithoutRenewal = 0
-  /** As in `FailoverOptions`. The base lease still shows the node's health. */
-  pinnedUntil: (() => Instant) | undefined
+  /** 1, or `RELAXED_PACE`. */
+  pace = 1
+  /** True from a `confirm` until the new node's own grants last as long as the lease that the session has kept. */
+  isCatchingUp = false
   readonly #guardMs: Millis
-  /** The last route's extension, for as long as this route's offers count up to it (T5). */
-  #inherited: Extension = NONE
-  /** True when the last pong has brought an offer. Otherwise the node may have no entry for this route. */
-  #hasOffer = false
   #leaseMs: Millis = 0
   /** One ping may overtake another while the connection is full. */
   #pings: Ping[] = []
@@ -102,7 +112,8 @@ export class SessionLease {
   #threat: string | undefined
   #unrenewedSince: Instant = 0
   #grownTo: Instant = NEVER
-  #awaitedUntil: Instant = NEVER
+  /** Set once the node's time is up. It is suspected only if it is still silent then. */
+  #secondLookAt: Instant | undefined
   /** When the node last showed that it knows this session. */
   #knownAt: Instant = 0
   /** When the last ping was sent, by the program or its keepalive thread. */
@@ -124,39 +135,44 @@ export class SessionLease {
   }
 
   /** Continues a lease that another thread has been granted. */
-  adopt({
-    baseUntil,
-    extension,
-    lastGrant,
-  }: Pick<SessionLease, 'baseUntil' | 'extension' | 'lastGrant'>): void {
+  adopt({ baseUntil, extendedUntil, lastGrant }: LeaseState): void {
     this.baseUntil = baseUntil
     this.#grownTo = baseUntil
-    this.extension = extension
-    this.offer = extension
+    this.extendedUntil = extendedUntil
     this.lastGrant = lastGrant
   }
 
+  /** Goes on relying on the last route's lease (C2). */
+  keep(until: Instant): void {
+    this.extendedUntil = Math.max(this.extendedUntil, until)
+    this.isCatchingUp = !this.covers(until)
+  }
+
+  /** True if this node has recorded a lease that lasts until then. */
+  covers(until: Instant): boolean {
+    return Math.max(this.baseUntil, this.offer.until) >= until
+  }
+
   get until(): Instant {
-    return this.pinnedUntil?.() ?? Math.max(this.baseUntil, this.extension.until)
+    return Math.max(this.baseUntil, this.extendedUntil)
   }
 
   /** When the session times out, even without locks, unless the node answers before. */
   get sessionTimeoutAt(): Instant {
-    return Math.max(this.#knownAt + this.#leaseMs, this.pinnedUntil?.() ?? NEVER)
+    return this.#knownAt + this.#leaseMs
   }
 
   /** When the next ping is due at the latest. */
   get pingBy(): Instant {
     const usualMs = maxPingInterval(this.lastGrant?.authorityMs ?? Number.POSITIVE_INFINITY)
+    // A node that is late gets no further pings.
+    if (this.#pings.length > 0) return this.#pingSentAt + usualMs * this.pace
+    if (this.isCatchingUp) return this.#pingSentAt + Math.min(usualMs, CATCH_UP_MS)
     // The survivor of two nodes on a store renews its own lease late, after it has evicted the other. At the
     // usual interval, the session could expire between that renewal and the next ping.
-    const halfLeftMs = (this.baseUntil - this.#pingSentAt) / 2
-    const mayHurry = this.#pings.length === 0 && halfLeftMs >= PING_MS_MIN
-    // A busy node renews late. At the usual interval only one more ping could show that before it is suspected.
-    const lateUntil = Math.max(this.stalledAt ?? NEVER, this.#awaitedUntil)
-    const isLate = this.#pingSentAt >= this.#renewalDueAt() && this.#pingSentAt < lateUntil
-    const hurriedMs = Math.min(isLate ? usualMs / 3 : usualMs, halfLeftMs)
-    return this.#pingSentAt + (mayHurry ? hurriedMs : usualMs)
+    const halfLeftMs = (this.until - this.#pingSentAt) / 2
+    const mayHurry = this.pace === 1 && halfLeftMs >= PING_MS_MIN
+    return this.#pingSentAt + (mayHurry ? Math.min(usualMs, halfLeftMs) : usualMs * this.pace)
   }
 
   asked(ping: Ping): void {
@@ -185,11 +201,9 @@ export class SessionLease {
     this.ackedPingAt = ping.at
     this.roundTripMs = now - ping.at
     this.extend(ping.at, authorityMs, ping.lostMs ?? 0)
-    this.#hasOffer = offeredMs !== undefined
     if (offeredMs !== undefined) this.#noteOffer(ping.at, offeredMs, ping.lostMs ?? 0)
     if (extendedMs !== undefined) this.onRegistered()
-    // An agent delays its `confirm` until the lease is as long as before, so later offers must count, too.
-    else this.inherit({ extension: this.#inherited })
+    this.isCatchingUp &&= !this.covers(this.extendedUntil)
     return ping
   }
 
@@ -199,23 +213,7 @@ export class SessionLease {
   }
 
   onRegistered(): void {
-    this.extension = this.offer
-    this.#inherited = NONE
-  }
-
-  /**
-   * Keeps the last route's extension through a failover (T5). Until this route is registered, some members wait for
-   * the one and some for the other, so only the earlier expiry counts.
-   *
-   * Invariant: that holds only for the entry which the `move` carries, and so only while each pong since the
-   * `confirm` has had an offer. A `move` without an entry removes the last route's, and leaves none. A later offer
-   * begins a new registration, for which no member waits yet.
-   */
-  inherit(last: Pick<SessionLease, 'extension'>): void {
-    const extension = this.#hasOffer ? last.extension : NONE
-    this.#inherited = extension
-    const earlier = extension.until < this.offer.until ? extension : this.offer
-    if (earlier.until > this.extension.until) this.extension = earlier
+    this.extendedUntil = Math.max(this.extendedUntil, this.offer.until)
   }
 
   /** Returns true when the lease was extended. */
@@ -240,11 +238,11 @@ export class SessionLease {
     this.lastGrant = { at: askedAt, authorityMs }
     this.#grownTo = until
     this.pingsWithoutRenewal = 0
+    this.#secondLookAt = undefined
   }
 
   /** Applies a lease update from another thread. */
-  applyUpdate(update: StandInNews): void {
-    if (update.kind === 'moved') this.withdraw()
+  applyUpdate(update: LeaseNews): void {
     if (update.kind === 'ended') this.end ??= update.end
     else if (update.kind === 'asked') this.#noteAsked(update.at)
     else if (update.kind === 'extended') {
@@ -253,19 +251,8 @@ export class SessionLease {
     } else {
       this.#knownAt = Math.max(this.#knownAt, update.at)
       this.extend(update.at, update.authorityMs)
+      if (update.authorityMs > 0 && update.isNewRoute) this.end = undefined
     }
-  }
-
-  /** Discards all lease grants so far: they came from another node, or were made to a standby connection. */
-  withdraw(): void {
-    this.baseUntil = NEVER
-    this.extension = NONE
-    this.offer = NONE
-    this.#inherited = NONE
-    this.#hasOffer = false
-    this.#grownTo = NEVER
-    this.lastGrant = undefined
-    this.end = undefined
   }
 
   /** The pings so far will get no answer, because the port has left their node. */
@@ -277,9 +264,8 @@ export class SessionLease {
   age(lostMs: Millis, now: Instant): void {
     this.baseUntil -= lostMs
     this.#grownTo -= lostMs
-    this.extension = { ...this.extension, until: this.extension.until - lostMs }
+    this.extendedUntil -= lostMs
     this.offer = { ...this.offer, until: this.offer.until - lostMs }
-    this.#inherited = { ...this.#inherited, until: this.#inherited.until - lostMs }
     this.#jumps.add(lostMs, now)
     for (const ping of this.#pings) ping.lostMs = (ping.lostMs ?? 0) + lostMs
   }
@@ -296,17 +282,22 @@ export class SessionLease {
   get stalledAt(): Instant | undefined {
     if (this.lastGrant === undefined || this.pingsWithoutRenewal === 0) return undefined
     // The pings of flow control come before a renewal is due, and prove nothing.
-    return (
-      Math.max(this.#unrenewedSince, this.#renewalDueAt()) +
-      this.lastGrant.authorityMs * SUSPECT_PART
-    )
+    const since = Math.max(this.#unrenewedSince, this.#renewalDueAt())
+    const baseMs = this.lastGrant.authorityMs
+    const spareMs = Math.min(2 * baseMs, Math.max(baseMs, this.until - since))
+    return this.#secondLookAt ?? since + spareMs * SUSPECT_PART
   }
 
-  /** Gives a suspected node up to `forMs` more to renew the lease. Returns the end of that time. */
-  awaitRenewal(forMs: Millis): Instant {
-    const reserveMs = (this.lastGrant?.authorityMs ?? 0) * RESERVE_PART
-    this.#awaitedUntil = Math.min((this.stalledAt ?? Infinity) + forMs, this.baseUntil - reserveMs)
-    return this.#awaitedUntil
+  /**
+   * A program that is late has not read its sockets, and its ping may have been stuck in it. So before it blames the node,
+   * it gives that as long as it was late itself.
+   */
+  isStalled(now: Instant): boolean {
+    const lateMs = now - (this.stalledAt ?? Infinity)
+    if (lateMs < 0 || this.#secondLookAt !== undefined) return lateMs >= 0
+    const mostMs = (this.lastGrant?.authorityMs ?? 0) * RENEWAL_PART
+    this.#secondLookAt = now + SECOND_LOOK_MS + Math.min(lateMs, mostMs)
+    return false
   }
 
   #renewalDueAt(): Instant {
@@ -322,7 +313,7 @@ export class SessionLease {
     if (this.end !== undefined && this.end.reason !== 'session-expired') return this.end
     if (this.#threat !== undefined) return { reason: 'authority-lost', detail: this.#threat }
     const silentMs = Math.max(this.#confirmed.pauseMs, now - this.#pingSentAt)
-    if (silentMs <= Math.max((now - this.#confirmed.at) / 2, 1.25 * usualPauseMs)) {
+    if (silentMs <= Math.max((now - this.#confirmed.at) / 2, 1.25 * usualPauseMs * this.pace)) {
       return { reason: 'connection-lost', detail: 'the node did not confirm the session in time' }
     }
     const seconds = (silentMs / 1_000).toFixed(1)

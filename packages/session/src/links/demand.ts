@@ -1,7 +1,7 @@
-/** Decides whether branches pay: the program makes many requests, or keeps waiting for one name. */
+/** Decides whether links pay: the program makes many requests, or keeps waiting for one name. */
 import type { Instant } from '@holdfast/primitives'
 
-/** Busy means `requests` requests within `withinMs`. The program keeps its branches for `staysMs` after that. */
+/** Busy means `requests` requests within `withinMs`. The program keeps its links for `staysMs` after that. */
 const BUSY = { requests: 64, withinMs: 10_000, staysMs: 30_000 }
 /** A name is contended after `waits` waits, however long, if the program asks again within `BUSY.withinMs` of each. */
 const CONTENDED = { waits: 2, namesMax: 64 }
@@ -9,7 +9,7 @@ const CONTENDED = { waits: 2, namesMax: 64 }
 export class Demand {
   /** True when the last request was for a contended name. */
   isContended = false
-  /** By name alone: a mix-up of lockspaces at worst opens a branch early. */
+  /** By name alone: a mix-up of lockspaces at worst opens a link early. */
   readonly #waits = new Map<string, { readonly count: number; readonly at: Instant }>()
   #requests = 0
   #countedAt: Instant = 0

@@ -1,13 +1,13 @@
 /**
- * Decides when a session asks to extend its lease to the session timeout (T2 and T3 in `moves.md`). Recovery waits
+ * Decides when a session asks to extend its lease to the session timeout (T2 and T3 in `failover.md`). Recovery waits
  * for each such session, so it asks only while it uses locks.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Event } from '../contract/session-types.ts'
-import type { Ledger } from '../ledger/ledger.ts'
 import { TIMEOUT_MS_MAX } from '../model/limits.ts'
 import type { SessionEvent } from '../model/messages.ts'
 import type { NodeConnection } from './node-connection.ts'
+import { RELAXED_PACE, slackUntil } from './session-lease.ts'
 import type { FailoverOptions, FailoverOwner } from './types.ts'
 
 /** A session asks for so long after its last lock call. Later, its next one costs a ping. */
@@ -18,19 +18,22 @@ const NOTHING: readonly SessionEvent[] = []
 
 export class SessionTimeout {
   readonly timeoutMs: Millis
-  /** A branch gets requests only once its lease is about as long as that of the primary session (C6). */
-  readonly #isBranch: boolean
-  readonly #ledger: Ledger
+  readonly #isInUse: () => boolean
   readonly #owner: FailoverOwner
   #calledAt: Instant = -Infinity
   /** Set while the route is being registered. */
   #delaysUntil: Instant | undefined
   #delayed: SessionEvent[] = []
 
-  constructor({ limits, keepsSpare }: FailoverOptions, ledger: Ledger, owner: FailoverOwner) {
-    this.timeoutMs = Math.min(limits.sessionTimeoutMs ?? Infinity, TIMEOUT_MS_MAX)
-    this.#isBranch = keepsSpare === true
-    this.#ledger = ledger
+  /** `isInUse`: the session has locks, calls or links. */
+  constructor(
+    { limits, isEmbedded }: FailoverOptions,
+    isInUse: () => boolean,
+    owner: FailoverOwner,
+  ) {
+    // An embedded program stops with its node, so nobody need wait longer for it.
+    this.timeoutMs = isEmbedded ? 0 : Math.min(limits.sessionTimeoutMs ?? Infinity, TIMEOUT_MS_MAX)
+    this.#isInUse = isInUse
     this.#owner = owner
   }
 
@@ -40,22 +43,16 @@ export class SessionTimeout {
     if (conn.timeoutMs === undefined && this.#mayAsk(conn)) this.#owner.ping(now)
   }
 
+  /** An idle session pings before its next lock call, so until then its lease may be short. */
   beforePing(conn: NodeConnection, now: Instant): void {
-    conn.timeoutMs = this.#mayAsk(conn) ? this.#wantedMs(now) : undefined
-  }
-
-  /** While an offer lasts, the next node must continue it. */
-  beforeAttach(next: NodeConnection, last: NodeConnection, now: Instant): void {
-    next.timeoutMs = now < last.lease.offer.until ? this.#wantedMs(now) : undefined
+    const isIdle = !this.#isInUse() && now >= this.#calledAt + IDLE_MS
+    const mayAsk = this.#mayAsk(conn)
+    conn.timeoutMs = mayAsk && !isIdle ? this.timeoutMs : undefined
+    conn.lease.pace = mayAsk && (isIdle || now < slackUntil(conn.lease)) ? RELAXED_PACE : 1
   }
 
   #mayAsk({ attached }: NodeConnection): boolean {
     return this.timeoutMs > 0 && attached !== undefined
-  }
-
-  #wantedMs(now: Instant): Millis | undefined {
-    const isInUse = this.#isBranch || !this.#ledger.isEmpty || now < this.#calledAt + IDLE_MS
-    return isInUse ? this.timeoutMs : undefined
   }
 
   onPong({ offeredMs, extendedMs }: Event<'pong'>, conn: NodeConnection, now: Instant): void {
@@ -71,18 +68,13 @@ export class SessionTimeout {
   }
 
   /** The replay repeats the calls whose answers were delayed. */
-  onMoved(next: NodeConnection, last: NodeConnection, inherits: boolean, now: Instant): void {
+  onConfirmed(): void {
     this.#delaysUntil = undefined
     this.#delayed = []
-    // A session without locks may get some before its `move` has reached every member.
-    if (inherits && !this.#ledger.isEmpty) next.lease.inherit(last.lease) // T5
-    this.#report(next)
-    // A call has come since the attach. The replay repeats it, and its grant needs the registration, too.
-    if (last.timeoutMs !== undefined && next.timeoutMs === undefined) this.#owner.ping(now)
   }
 
   #report({ lease }: NodeConnection): void {
-    const { at, forMs } = lease.extension
+    const { at, forMs } = lease.offer
     if (forMs > 0) this.#owner.onNews?.({ kind: 'extended', at, forMs })
   }
 

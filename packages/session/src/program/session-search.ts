@@ -6,18 +6,18 @@
  *                                 └── no ──► observer: answers queries, and may qualify later
  */
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
+import type { RoutedSession } from '../machine/session-machine.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
-import { isFit, type NodeSearch } from '../route/node-search.ts'
-import type { Member } from './member.ts'
+import type { NodeSearch } from '../failover/node-search.ts'
 
 /** Why there is no session: the last one has ended, or the driver's dial has failed. */
 type Failure = { readonly end: SessionEnd } | { readonly error: unknown }
 
-export type PrimaryOutput =
+export type SearchOutput =
   /** Open a port to the next address. */
   | { readonly kind: 'dial'; readonly target?: undefined }
   /** Reopen the program's lockspaces in this session. */
-  | { readonly kind: 'chosen'; readonly session: Member }
+  | { readonly kind: 'chosen'; readonly session: RoutedSession }
   /** The search has given up. */
   | ({ readonly kind: 'failed' } & Failure)
 
@@ -38,36 +38,36 @@ function isTransient({ reason }: SessionEnd): boolean {
 
 /**
  * `enqueue` does not wait for a primary session, so an observer or the chosen session may get a lock. The search must not
- * close such a session: it becomes the primary one, and then fails over or retires like any other.
+ * close such a session: it becomes the primary one, and then fails over like any other.
  */
-function qualifies(session: Member): boolean {
-  return isFit(session) || session.ledger.heldCount > 0
+function qualifies(session: RoutedSession): boolean {
+  return session.canGrant || session.ledger.heldCount > 0
 }
 
 /** Closing the session would end a lock, or a request for one. */
-function isInUse(session: Member | undefined): boolean {
+function isInUse(session: RoutedSession | undefined): boolean {
   return session !== undefined && session.ended === undefined && session.ledger.locks.size > 0
 }
 
-export class Primary {
-  session: Member | undefined
+export class SessionSearch {
+  session: RoutedSession | undefined
   /** The last chosen session, even if it has ended. Before that, the first one that has opened. */
-  newest: Member | undefined
-  observer: Member | undefined
+  newest: RoutedSession | undefined
+  observer: RoutedSession | undefined
   /** True when each address has been tried, so that queries should wait no longer. */
   isObserverOffered = false
   isSearching = false
-  readonly #put: (output: PrimaryOutput) => void
+  readonly #put: (output: SearchOutput) => void
   readonly #addresses: () => number
   readonly #search: NodeSearch
-  #chosen: Member | undefined
+  #chosen: RoutedSession | undefined
   #offerAt: Instant | undefined
   #graceUntil: Instant | undefined
   #isGraceOver = false
   /** The attempts in a row that have opened no session. */
   #errors: { readonly count: number; readonly since: Instant } | undefined
 
-  constructor(search: NodeSearch, addresses: () => number, put: (output: PrimaryOutput) => void) {
+  constructor(search: NodeSearch, addresses: () => number, put: (output: SearchOutput) => void) {
     this.#addresses = addresses
     this.#put = put
     this.#search = search
@@ -98,11 +98,11 @@ export class Primary {
   }
 
   /** `mustGrant`: false for a program that will open no other session. */
-  onPrepared(session: Member, mustGrant: boolean): void {
+  onPrepared(session: RoutedSession, mustGrant: boolean): void {
     if (session !== this.#chosen) return
     this.#chosen = undefined
     // The node may have begun to leave meanwhile.
-    const isWanted = isFit(session) || session.isMoving || isInUse(session)
+    const isWanted = session.canGrant || session.isMoving || isInUse(session)
     if (mustGrant && !isWanted) session.stop({ reason: 'asked' })
     else this.session = session
     this.isSearching = this.session === undefined
@@ -138,12 +138,12 @@ export class Primary {
     return this.isSearching && this.#chosen === undefined && this.#offerAt === undefined
   }
 
-  onCandidate(candidate: Member, now: Instant): void {
+  onCandidate(candidate: RoutedSession, now: Instant): void {
     this.#search.of(this).isDialing = false
     if (candidate.ended !== undefined) this.onNotDialed({ end: candidate.ended }, now)
     // The observer may have qualified meanwhile.
     else if (!this.isSearching || this.#chosen) candidate.stop({ reason: 'asked' })
-    else if (isFit(candidate) && !this.#awaitsObserver(now)) this.#choose(candidate, now)
+    else if (candidate.canGrant && !this.#awaitsObserver(now)) this.#choose(candidate, now)
     else {
       if (this.observer !== undefined) candidate.stop({ reason: 'asked' })
       this.observer ??= candidate
@@ -169,7 +169,7 @@ export class Primary {
       this.#offerAt = now + (failures === addresses ? START_MS : 0)
   }
 
-  #choose(session: Member, now: Instant): void {
+  #choose(session: RoutedSession, now: Instant): void {
     if (session !== this.observer) this.observer?.stop({ reason: 'asked' })
     this.#dropObserver()
     this.#chosen = session

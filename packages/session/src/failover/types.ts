@@ -1,17 +1,12 @@
 /** The inputs and outputs of a session's connections. */
-import type { Instant, Millis } from '@holdfast/primitives'
+import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import type { SessionOutput } from '../contract/inputs-outputs.ts'
-import type { StandInNews } from '../contract/session-types.ts'
+import type { LeaseNews } from '../contract/session-types.ts'
 import type { Scheduler } from '../ledger/scheduler.ts'
 import type { ClientLimits } from '../model/limits.ts'
-import type { SessionCall, SessionEvent } from '../model/messages.ts'
+import type { NodeStatus, SessionCall, SessionEvent } from '../model/messages.ts'
 import type { Offer } from '../model/offer.ts'
 import type { NodeSearch } from './node-search.ts'
-
-/** A connection to a node. The caller numbers its connections. */
-export interface Connection {
-  readonly connection: number
-}
 
 /** A session's inputs from its connections and its clock. */
 export type ConnectionInput =
@@ -22,7 +17,14 @@ export type ConnectionInput =
       readonly connection: number
       readonly reason: string
     }
-  | ({ readonly kind: 'dialed' } & Connection)
+  /** The caller numbers its connections. */
+  | { readonly kind: 'dialed'; readonly connection: number }
+  /** Answers `dial-link`. Without `connection` the dial has failed. */
+  | {
+      readonly kind: 'link-dialed'
+      readonly node: NodeName
+      readonly connection: number | undefined
+    }
   /** No node has answered. With `goesOn` the caller tries again by itself. */
   | { readonly kind: 'not-dialed'; readonly goesOn: boolean }
   /** After a suspend or a forward step of the wall clock, leases end `lostMs` earlier. Default: at once. */
@@ -34,28 +36,28 @@ export type ConnectionOutput =
   /** Close this connection, after the calls that were sent. */
   | { readonly kind: 'hang-up'; readonly connection: number }
   /**
-   * Open a connection to the next node. Answer with `dialed` or `not-dialed`. With `includesCurrent`, the
-   * session's current node takes its turn like any other.
+   * Open a connection to the next node. Answer with `dialed` or `not-dialed`. The node of the connection `from` is
+   * tried late.
    */
-  | { readonly kind: 'dial'; readonly includesCurrent?: true }
+  | { readonly kind: 'dial'; readonly from?: number }
+  /** Open a connection to this member. */
+  | { readonly kind: 'dial-link'; readonly node: NodeName; readonly status: NodeStatus }
 
 export type Put = (output: ConnectionOutput) => void
 
 export interface FailoverOptions {
   readonly limits: ClientLimits
-  readonly first: Connection
+  /** The number of the first connection. */
+  readonly first: number
   /** Absent for a session that never fails over. */
   readonly offer?: Offer | undefined
-  /** True while the locks of other sessions would end with this one. It then looks for a node even without locks. */
-  readonly isRelied?: (() => boolean) | undefined
-  /** True for a session that wants a spare connection before its first lock. */
-  readonly keepsSpare?: boolean
-  /**
-   * For a branch that its program's own node has pinned: the expiry of the primary session's lease, on which the branch
-   * relies in place of its own (Z1 in `moves.md`).
-   */
-  readonly pinnedUntil?: (() => Instant) | undefined
-  /** The sessions of a program share these two. */
+  /** True when the node runs in the program's process. The session then has no other home, and ends with that node. */
+  readonly isEmbedded?: boolean
+  /** True if the caller answers `dial-link`. */
+  readonly hasLinks?: boolean
+  /** With true the session looks for a node even without locks. */
+  readonly isPersistent?: boolean
+  /** A program keeps these two from one session to the next. */
   readonly scheduler?: Scheduler
   readonly search?: NodeSearch
 }
@@ -69,7 +71,9 @@ export interface FailoverOwner {
   handleEvent(event: SessionEvent, now: Instant): void
   /** Many calls have been sent, so a ping is due. */
   ping(now: Instant): void
-  onNews?(update: StandInNews): void
+  /** A number for a call of the machine itself. */
+  nextNumber(): number
+  onNews?(update: LeaseNews): void
   /** No node can resume the session. The owner must end the failover manager. */
   onBroken(reason: string): void
 }
@@ -81,4 +85,4 @@ export const OWN_CALL: number = Number.MAX_SAFE_INTEGER
  * The call id of keepalive pings, which shows the node that the program is stalled. A program numbers its
  * calls from 1.
  */
-export const STAND_IN_CALL = 0
+export const KEEPALIVE_CALL = 0

@@ -1,23 +1,30 @@
 /**
- * The program's side of a session that it shares with the keepalive thread (C9 and C10 in `moves.md`).
+ * The program's side of a session that it shares with the keepalive thread (C9 and C10 in `failover.md`).
  *
  * Invariant: the ledger changes, and a call on a lock is sent, only between `enter` and `leave`. The thread takes the
  * session over only outside of those, and then the program enters again only by a failover of its own.
  */
 import type { Instant } from '@holdfast/primitives'
-import type { Event, Opened, StandInNews } from '../contract/session-types.ts'
+import type { Event, Opened, LeaseNews } from '../contract/session-types.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import { LedgerMirror, type MirrorLog } from '../ledger/mirror.ts'
 import type { NodeConnection } from './node-connection.ts'
-import type { SessionLease } from './session-lease.ts'
+import type { LeaseState } from './session-lease.ts'
 
 /** What the thread needs to renew a route's lease, and to fail over in time. */
-export interface RouteState extends Pick<SessionLease, 'baseUntil' | 'extension' | 'lastGrant'> {
+export interface RouteState extends LeaseState {
   readonly connection: number
   readonly opened: Opened
   /** Absent if the session cannot fail over. */
   readonly attached: Event<'attached'> | undefined
+  /** `searching`: the program looks for another node. `resuming`: it has confirmed a route, which does not serve yet. */
+  readonly phase: 'serving' | 'searching' | 'resuming'
+  /** True if the session needs the thread even without locks. */
+  readonly isWatched: boolean
 }
+
+/** The part of a `RouteState` that no connection has. */
+export type RouteFacts = () => Pick<RouteState, 'phase' | 'isWatched'>
 
 /** The memory that both threads see. Each method is one atomic step. */
 export interface SharedMemory extends MirrorLog {
@@ -30,7 +37,7 @@ export interface SharedMemory extends MirrorLog {
   confirm(route: number): boolean
   publish(state: RouteState, now: Instant): void
   /** The leases that the thread has been granted since the last call. */
-  readNews(now: Instant): Iterable<StandInNews>
+  readNews(now: Instant): Iterable<LeaseNews>
   /** The thread must stop. */
   halt(): void
 }
@@ -43,8 +50,10 @@ export class SharedSession {
   #depth = 0
   /** The lease expiry that the thread knows. */
   #publishedUntil: Instant | undefined
+  readonly #facts: RouteFacts
 
-  constructor(memory: SharedMemory, ledger: Ledger) {
+  constructor(memory: SharedMemory, ledger: Ledger, facts: RouteFacts) {
+    this.#facts = facts
     this.#memory = memory
     this.#mirror = new LedgerMirror(ledger, memory)
     ledger.mirror = this.#mirror
@@ -65,14 +74,19 @@ export class SharedSession {
     this.#depth -= 1
     if (this.#depth > 0 || this.isTaken) return
     this.#mirror.compact()
-    const { opened, attached, params, lease } = conn
-    const { baseUntil, extension, lastGrant } = lease
+    const { opened, attached, number: connection, lease } = conn
+    const { baseUntil, extendedUntil, lastGrant } = lease
     if (opened !== undefined && baseUntil + lease.until !== this.#publishedUntil) {
       this.#publishedUntil = baseUntil + lease.until
-      const { connection } = params
-      this.#memory.publish({ connection, opened, attached, baseUntil, extension, lastGrant }, now)
+      const route = { connection, opened, attached, ...this.#facts() }
+      this.#memory.publish({ ...route, baseUntil, extendedUntil, lastGrant }, now)
     }
     this.#memory.release()
+  }
+
+  /** One of the `RouteFacts` has changed. */
+  republish(): void {
+    this.#publishedUntil = undefined
   }
 
   nextRoute(): number {

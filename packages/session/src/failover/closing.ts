@@ -1,5 +1,5 @@
 /**
- * Delivers the `close` of a registered session (T3 in `moves.md`). If its node hangs or has died, recovery would wait
+ * Delivers the `close` of a registered session (T3 in `failover.md`). If its node hangs or has died, recovery would wait
  * for the session timeout. So an unacknowledged close fails over, without locks, which removes the session's entries.
  *
  *     close ── no answer ──► attach, confirm, close at another node ──► closed
@@ -8,7 +8,6 @@
  * its old node would forget them instead of keeping their orphans.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
-import type { NextNode } from './next-node.ts'
 import { NodeConnection } from './node-connection.ts'
 import { QUICK_TRIES } from './node-search.ts'
 import { type ConnectionInput, OWN_CALL, type Put } from './types.ts'
@@ -29,9 +28,8 @@ const UNREGISTER_MS: Millis = 3_000
 
 /** True if other members may have an entry for the session. If its lease has run out, that is about to expire. */
 function mayBeAwaited({ attached, lease }: NodeConnection, now: Instant): boolean {
-  return (
-    attached?.hasOthers === true && now < Math.min(lease.until, lease.offer.until + UNREGISTER_MS)
-  )
+  const extendedUntil = Math.max(lease.offer.until, lease.extendedUntil)
+  return attached?.hasOthers === true && now < Math.min(lease.until, extendedUntil + UNREGISTER_MS)
 }
 
 export class Closing {
@@ -39,7 +37,7 @@ export class Closing {
   #endsAt: Instant = Infinity
   /** The connection that has been sent `close`. Absent during a dial. */
   #conn: NodeConnection | undefined
-  #standby: NodeConnection | undefined
+  #dialed: NodeConnection | undefined
   #answerAt: Instant = Infinity
   #tries = 0
   #isOver = false
@@ -50,7 +48,7 @@ export class Closing {
 
   /** A session ends without a reading of the clock. So a tick is due at `recently`, and starts the timers. */
   begin(
-    { conn, next }: { readonly conn: NodeConnection; readonly next: NextNode },
+    conn: NodeConnection,
     how: Readonly<Record<'close' | 'isLoss' | 'leavesOrphans', boolean>>,
     recently: Instant,
   ): void {
@@ -59,8 +57,6 @@ export class Closing {
     this.#answerAt = recently
     if (this.#isOver) conn.hangUp(how)
     else conn.sendClose(how.isLoss)
-    if (this.#isOver || !next.hasSpare) next.conn?.hangUp(how)
-    else this.#standby = next.conn
   }
 
   /** `undefined` once all connections are closed. */
@@ -71,11 +67,14 @@ export class Closing {
   take(input: ConnectionInput, now: Instant): void {
     if (this.#endsAt === Infinity) this.#start(now)
     if (input.kind === 'dialed') {
-      this.#standby?.hangUp({ close: false })
-      this.#standby = new NodeConnection(input, 0, this.#context.put)
+      this.#dialed?.hangUp({ close: false })
+      this.#dialed = new NodeConnection(input.connection, 0, this.#context.put)
       if (this.#conn === undefined) this.#answerAt = now
     } else if (input.kind === 'not-dialed') this.#isOver ||= this.#conn === undefined
-    else if ('connection' in input && input.connection === this.#conn?.params.connection)
+    else if (
+      (input.kind === 'event' || input.kind === 'disconnected') &&
+      input.connection === this.#conn?.number
+    )
       this.#onAnswer(input, now)
     if (this.#isOver || now >= this.#endsAt) this.#end()
     else if (now >= this.#answerAt) this.#tryNext(now)
@@ -94,10 +93,10 @@ export class Closing {
   }
 
   #tryNext(now: Instant): void {
-    const next = this.#standby
+    const next = this.#dialed
     this.#conn?.hangUp({ close: false })
     this.#conn = next
-    this.#standby = undefined
+    this.#dialed = undefined
     this.#answerAt = next === undefined ? Infinity : now + ANSWER_MS
     if (this.#tries === QUICK_TRIES) this.#end()
     else if (next === undefined) this.#context.put({ kind: 'dial' })
@@ -112,6 +111,6 @@ export class Closing {
   #end(): void {
     this.#isOver = true
     this.#conn?.hangUp({ close: false })
-    this.#standby?.hangUp({ close: false })
+    this.#dialed?.hangUp({ close: false })
   }
 }

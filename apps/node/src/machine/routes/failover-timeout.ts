@@ -13,7 +13,7 @@ import type { Instant, Millis } from '@holdfast/primitives'
 import { Schedule } from '@holdfast/primitives/internal'
 import { isUnfinished, type Route } from './route-table.ts'
 
-export const MOVE_MS_MAX: Millis = 60_000
+export const FAILOVER_MS_MAX: Millis = 60_000
 /** Several times what the reclaim of a full record takes on a slow machine. */
 const MS_PER_LOCK: Millis = 1
 
@@ -24,7 +24,7 @@ interface Due {
   readonly progress: number
 }
 
-export class MoveTimeout {
+export class FailoverTimeout {
   /** A route that has served is unfinished again when it is replaced. Only its newest entry counts. */
   readonly #newest = new WeakMap<Route, Due>()
   /** Deadlines on the pausable clock of `#elapsedMs`. */
@@ -55,7 +55,7 @@ export class MoveTimeout {
   #set(route: Route, sinceMs: Millis): void {
     const due = { route, sinceMs, progress: route.progress }
     this.#newest.set(route, due)
-    this.#dues.add(due, sinceMs + MOVE_MS_MAX + due.progress * MS_PER_LOCK)
+    this.#dues.add(due, sinceMs + FAILOVER_MS_MAX + due.progress * MS_PER_LOCK)
   }
 
   /** Returns a route that has timed out, and restarts its timeout. */

@@ -7,9 +7,9 @@
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { Event, Opened } from '../contract/session-types.ts'
-import type { SessionCall, TaskReport } from '../model/messages.ts'
+import type { PingReport, SessionCall, SessionEvent } from '../model/messages.ts'
 import { SessionLease } from './session-lease.ts'
-import { type Connection, OWN_CALL, type Put } from './types.ts'
+import { OWN_CALL, type Put } from './types.ts'
 
 /** More calls than a fast network carries while an answer is in flight. */
 export const AHEAD_MAX = 4_096
@@ -22,12 +22,17 @@ const PINGS_PER_WINDOW = 4
 const DELAY_PART = 1 / 8
 
 export class NodeConnection {
-  readonly params: Connection
+  /** The driver's number for the connection. */
+  readonly number: number
   readonly lease: SessionLease
   opened: Opened | undefined
   /** Absent when the session cannot fail over from this connection. */
   attached: Event<'attached'> | undefined
   isLeaving = false
+  /** True once the node has shown that it is newer than 0.5.0. */
+  isCurrent = false
+  /** True if deadlock detection has to merge this connection with the session's others. Each ping says so. */
+  isJoint = false
   /** True when the last pong has granted a lease. */
   canGrant = false
   /** As in the last pong. */
@@ -45,9 +50,11 @@ export class NodeConnection {
   sent = 0
   #pinged = 0
   #read = 0
+  /** How many `reopened` are still to come. */
+  #reopenings = 0
 
-  constructor(params: Connection, guardMs: Millis, put: Put) {
-    this.params = params
+  constructor(number: number, guardMs: Millis, put: Put) {
+    this.number = number
     this.lease = new SessionLease(guardMs)
     this.#put = put
   }
@@ -57,9 +64,25 @@ export class NodeConnection {
     this.lease.begin(opened.leaseMs, now)
   }
 
+  /** Ends this connection's part in its route, and returns the same socket as a new connection. */
+  reopen(guardMs: Millis = 0): NodeConnection {
+    const next = new NodeConnection(this.number, guardMs, this.#put)
+    next.isCurrent = this.isCurrent
+    next.#reopenings = this.#reopenings + 1
+    this.send({ kind: 'reopen', call: OWN_CALL })
+    this.end ??= 'the session has lost a link'
+    return next
+  }
+
+  /** False for an event from before `reopen`. */
+  admits({ kind }: SessionEvent): boolean {
+    if (this.#reopenings === 0) return true
+    if (kind === 'reopened') this.#reopenings -= 1
+    return false
+  }
+
   send(call: SessionCall): void {
-    if (this.end === undefined)
-      this.#put({ kind: 'send', connection: this.params.connection, call })
+    if (this.end === undefined) this.#put({ kind: 'send', connection: this.number, call })
   }
 
   get unread(): number {
@@ -70,13 +93,13 @@ export class NodeConnection {
     return this.sent - this.#pinged >= this.window / PINGS_PER_WINDOW
   }
 
-  ping(now: Instant, call: number = OWN_CALL, isJoint = false, report?: TaskReport): void {
+  ping(now: Instant, call: number = OWN_CALL, report?: PingReport): void {
     if (this.end !== undefined) return
     // Round down, because a later send time would extend the lease.
     const sent = Math.floor(now)
     this.#pinged = this.sent
     this.lease.asked({ call, at: sent, after: this.sent, unread: this.unread })
-    const { timeoutMs, renews } = this
+    const { timeoutMs, renews, isJoint } = this
     this.send({
       kind: 'ping',
       call,
@@ -90,6 +113,7 @@ export class NodeConnection {
 
   /** Returns when the ping was sent, or `undefined` for a pong that answers none. */
   onPong(pong: Event<'pong'>, now: Instant): Instant | undefined {
+    this.isCurrent ||= pong.epoch !== undefined || (pong.version ?? 0) >= 9
     const ping = this.lease.answered(pong, now)
     if (ping === undefined) return undefined
     this.#read = Math.max(this.#read, ping.after)
@@ -111,11 +135,6 @@ export class NodeConnection {
     }
   }
 
-  /** Nodes are compared by their base leases (T1). */
-  get trustedUntil(): Instant {
-    return this.lease.baseUntil
-  }
-
   sendClose(isLoss = false): void {
     this.send({ kind: 'close', call: OWN_CALL, ...(isLoss && { isLoss }) })
   }
@@ -123,7 +142,7 @@ export class NodeConnection {
   /** With `close` the node need not wait for the session lease to expire. */
   hangUp({ close, isLoss }: { readonly close: boolean; readonly isLoss?: boolean }): void {
     if (close) this.sendClose(isLoss)
-    if (this.end === undefined) this.#put({ kind: 'hang-up', connection: this.params.connection })
+    if (this.end === undefined) this.#put({ kind: 'hang-up', connection: this.number })
     this.end ??= 'the client has closed the connection'
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Keeps the session of a blocked program alive, in the keepalive thread (C9 and C10 in `moves.md`).
+ * Keeps the session of a blocked program alive, in the keepalive thread (C9 and C10 in `failover.md`).
  *
  *     renew the program's route over a side connection ── its node fails ──► take over, and fail over
  *
@@ -7,19 +7,14 @@
  * own failover repeats the same calls, and gets their first answers.
  */
 import { earliestOf, type Instant, type Machine, type Millis } from '@holdfast/primitives'
-import type { StandInNews } from '../contract/session-types.ts'
+import type { LeaseNews } from '../contract/session-types.ts'
+import { toEnd } from '../ledger/completions.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import { type ClientLimits, pingInterval } from '../model/limits.ts'
 import type { NodeStatus, SessionCall, SessionEvent } from '../model/messages.ts'
 import { FailoverManager, type RouteNumbers } from './failover.ts'
 import type { RouteState } from './shared-session.ts'
-import {
-  type Connection,
-  type ConnectionInput,
-  type ConnectionOutput,
-  OWN_CALL,
-  STAND_IN_CALL,
-} from './types.ts'
+import { type ConnectionInput, type ConnectionOutput, OWN_CALL, KEEPALIVE_CALL } from './types.ts'
 
 export interface KeepaliveOptions {
   /** Its times are on this machine's clock. */
@@ -30,12 +25,14 @@ export interface KeepaliveOptions {
   readonly introduction: SessionCall | undefined
   readonly limits: ClientLimits
   /** The side connection. It drops the calls before its `opened`. */
-  readonly first: Connection
+  readonly first: number
   readonly routes: RouteNumbers
-  /** As in `FailoverOptions`. */
-  readonly pinnedUntil?: (() => Instant) | undefined
-  /** Takes the session from the program, and fills the ledger. False if the program has changed since `state`. */
-  takeOver(ledger: Ledger): boolean
+  readonly isEmbedded: boolean
+  /**
+   * Takes the session from the program, and fills the ledger. Returns the end of the program's newest lease, or
+   * `undefined` if the program has changed its route since `state`.
+   */
+  takeOver(ledger: Ledger): Instant | undefined
 }
 
 /** `close`: the program has ended the session. `stop`: it goes on by itself, or may block no longer. */
@@ -45,7 +42,7 @@ export type KeepaliveInput = ConnectionInput | { readonly kind: 'close' | 'stop'
 export type KeepaliveOutput =
   | ConnectionOutput
   /** For the program, before any later output is carried out. */
-  | { readonly kind: 'news'; readonly news: StandInNews }
+  | { readonly kind: 'news'; readonly news: LeaseNews }
   | { readonly kind: 'status'; readonly status: NodeStatus }
   | { readonly kind: 'ended' }
 
@@ -56,7 +53,7 @@ const OF_CONNECTION = [
   'attached',
   'pong',
   'registered',
-  'replay',
+  'route-lost',
   'resumed',
   'leaving',
   'closed',
@@ -77,14 +74,15 @@ export class KeepaliveSession implements Machine<KeepaliveInput, KeepaliveOutput
   #isOver = false
 
   constructor(options: KeepaliveOptions, now: Instant) {
-    const { state, secret, limits, first, lostMs, pinnedUntil } = options
+    const { state, secret, limits, first, lostMs, isEmbedded } = options
     this.#options = options
     this.#pingedAt = now
     this.#failover = new FailoverManager(
-      { limits, first, offer: { secret, lasts: true }, isRelied: () => true, pinnedUntil },
+      { limits, first, offer: { secret, lasts: true }, isEmbedded, isPersistent: true },
       {
         put: this.#put,
         emit: () => undefined,
+        nextNumber: () => KEEPALIVE_CALL,
         handleEvent: (event, at) => this.#handleEvent(event, at),
         ping: (at) => this.#ping(at),
         onNews: (news) => this.#put({ kind: 'news', news }),
@@ -101,10 +99,16 @@ export class KeepaliveSession implements Machine<KeepaliveInput, KeepaliveOutput
     conn.lease.age(lostMs, now)
     // Without an answer the node is suspected, also if the dial hangs.
     this.#ping(now)
+    // The program has no route that this thread could renew for long.
+    if (state.phase === 'searching') this.#takeOver(this.#routeLost, now)
+  }
+
+  get #routeLost(): ConnectionInput {
+    return { kind: 'event', connection: this.#options.first, event: { kind: 'route-lost' } }
   }
 
   handle(input: KeepaliveInput, now: Instant): void {
-    if (!('connection' in input) && (input.kind === 'close' || input.kind === 'stop'))
+    if (input.kind === 'close' || input.kind === 'stop')
       this.#end(input.kind === 'close' && this.isTaken)
     else this.#take(this.#asForFailover(input as ConnectionInput), now)
     if (this.#isOver) return
@@ -118,8 +122,11 @@ export class KeepaliveSession implements Machine<KeepaliveInput, KeepaliveOutput
     if (input.kind !== 'event') return input
     const { connection, event } = input
     if (event.kind === 'report' && event.status) this.#put({ kind: 'status', status: event.status })
-    const isOfSide = connection === this.#options.first.connection
+    const isOfSide = connection === this.#options.first
     if (event.kind === 'closed' && isOfSide && event.keptMs === undefined) {
+      // An embedded session ends with its node, and the blocked program must learn why.
+      if (this.#options.isEmbedded)
+        this.#put({ kind: 'news', news: { kind: 'ended', end: toEnd(event) } })
       this.#put({ kind: 'hang-up', connection })
       return { kind: 'disconnected', connection, reason: event.reason }
     }
@@ -128,28 +135,39 @@ export class KeepaliveSession implements Machine<KeepaliveInput, KeepaliveOutput
   }
 
   #take(input: ConnectionInput, now: Instant): void {
+    const { isEmbedded } = this.#options
+    const kind = input.kind === 'event' ? input.event.kind : input.kind
+    const isEnd = kind === 'disconnected' || kind === 'closed'
     if (this.isTaken || this.#isOver) this.#failover.take(input, now)
-    else if (input.kind === 'disconnected') this.#takeOver(input, now)
-    else if (input.kind === 'event' && ['leaving', 'closed'].includes(input.event.kind))
+    else if (isEnd && isEmbedded) this.#end(false)
+    else if (isEnd || kind === 'route-lost' || (kind === 'leaving' && !isEmbedded))
       this.#takeOver(input, now)
     else this.#renew(input, now)
   }
 
   #renew(input: ConnectionInput, now: Instant): void {
-    const { attached, lease } = this.#failover.conn
+    const { lease } = this.#failover.conn
     const event = input.kind === 'event' ? input.event : undefined
     if (input.kind === 'clock-jumped') lease.age(input.lostMs ?? Infinity, now)
     else if (event?.kind === 'opened') this.#handleEvent(event, now)
     else if (event?.kind === 'pong') this.#onRenewal(event, now)
-    if (attached && now >= (lease.stalledAt ?? Infinity)) this.#takeOver({ kind: 'tick' }, now)
+    if (this.#maySuspect && lease.isStalled(now)) this.#takeOver({ kind: 'tick' }, now)
+  }
+
+  get #maySuspect(): boolean {
+    return this.#failover.canFailOver && !this.#options.isEmbedded
   }
 
   #takeOver(cause: ConnectionInput, now: Instant): void {
-    const { conn, ledger } = this.#failover
-    const mayMove = conn.attached !== undefined && now < conn.lease.until // C1
-    this.isTaken = mayMove && this.#options.takeOver(ledger)
-    if (this.isTaken) this.#failover.take(cause, now)
-    else if (conn.attached !== undefined || cause.kind === 'disconnected') this.#end(false)
+    const failover = this.#failover
+    const { conn, ledger } = failover
+    const mayFailOver = conn.attached !== undefined && now < conn.lease.until // C1
+    const programUntil = mayFailOver ? this.#options.takeOver(ledger) : undefined
+    if (programUntil !== undefined) {
+      this.isTaken = true
+      failover.programUntil = programUntil // C2
+      failover.take(cause, now)
+    } else if (conn.attached !== undefined || cause.kind === 'disconnected') this.#end(false)
   }
 
   #onRenewal(pong: Pong, now: Instant): void {
@@ -187,13 +205,14 @@ export class KeepaliveSession implements Machine<KeepaliveInput, KeepaliveOutput
   #ping(now: Instant): void {
     this.#pingedAt = now
     this.#put({ kind: 'news', news: { kind: 'asked', at: now } })
-    if (this.isTaken) this.#failover.ping(STAND_IN_CALL, now)
-    else this.#failover.conn.ping(now, STAND_IN_CALL)
+    if (this.isTaken) this.#failover.ping(KEEPALIVE_CALL, now)
+    else this.#failover.conn.ping(now, KEEPALIVE_CALL)
   }
 
   get #pingAt(): Instant {
     const { opened, lease, end } = this.#failover.conn
-    const usual = this.#pingedAt + pingInterval(opened?.leaseMs ?? Infinity, this.#options.limits)
+    const intervalMs = pingInterval(opened?.leaseMs ?? Infinity, this.#options.limits) * lease.pace
+    const usual = this.#pingedAt + intervalMs
     return end === undefined ? Math.min(usual, lease.pingBy) : usual
   }
 
@@ -211,8 +230,8 @@ export class KeepaliveSession implements Machine<KeepaliveInput, KeepaliveOutput
 
   deadline(): Instant | undefined {
     if (this.#isOver) return this.#failover.deadline()
-    const { attached, lease } = this.#failover.conn
-    const due = this.isTaken ? this.#failover.deadline() : attached && lease.stalledAt
+    const stalledAt = this.#maySuspect ? this.#failover.conn.lease.stalledAt : undefined
+    const due = this.isTaken ? this.#failover.deadline() : stalledAt
     return earliestOf(this.#pingAt, due)
   }
 }

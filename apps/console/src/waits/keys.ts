@@ -16,7 +16,7 @@ export function lastingIdOf({ id, sessionId, orphan }: OfSession): string | unde
 }
 
 /**
- * A key shared by everything that belongs to one session, across failover and its direct sessions (branches).
+ * A key shared by everything that belongs to one session, across its failovers and links.
  * `revoke` accepts it.
  */
 export function keyOfSession(of: OfSession): string {

@@ -56,7 +56,7 @@ export async function* listLocks(
   }
 }
 
-/** A primary session and its direct sessions (branches) count as one, whichever of them the filter names. */
+/** A session and its links count as one, whichever of them the filter names. */
 async function* pagesWithBranches(
   openSession: () => Promise<Session>,
   asked: Query<'locks'>,

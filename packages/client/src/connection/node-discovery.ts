@@ -32,7 +32,7 @@ export interface OtherNodes {
 }
 
 interface Discovery extends OtherNodes {
-  /** Discovery never dials. It learns from the dials for sessions and standby connections. */
+  /** Discovery never dials. It learns from the dials for sessions and failovers. */
   onReport(report: DialReport): void
 }
 
@@ -80,7 +80,7 @@ export function createOtherNodes(
       if (tokens.size > 0 && WITHOUT_LEASE.includes(status.state)) return
       const others = othersIn(status, [...tokens.keys()])
       const kept = usable().filter((one) => others.includes(one))
-      // Otherwise all programs of a large cluster would keep their standby connections at its first member.
+      // Otherwise all programs of a large cluster would fail over to its first member.
       const candidates = others.length > OTHERS_MAX ? shuffled(others) : others
       const chosen = [...new Set([...kept, ...candidates])].slice(0, OTHERS_MAX)
       keepOnly(chosen)

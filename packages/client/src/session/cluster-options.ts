@@ -10,7 +10,7 @@ import type { OtherNodes } from '../connection/node-discovery.ts'
 /** How a cluster object opens its sessions. */
 export interface ClusterOptions {
   /**
-   * Opens a port to a node: for a new session, a failover or a standby connection. The signal aborts the
+   * Opens a port to a node: for a new session or a failover. The signal aborts the
    * attempt: it is that of `connect`, or aborts when the program closes the cluster. An implementation that
    * retries reports each failure to `onFailed`. `isMoving` marks a failover, in which a session's locks
    * depend on a quick answer. `seeker` describes that session.

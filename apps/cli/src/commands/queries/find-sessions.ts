@@ -39,7 +39,7 @@ export async function readSessions(cluster: Cluster): Promise<SessionList> {
   return { known: [...found.values()], isPartial }
 }
 
-/** The names of a session and of its direct sessions (branches), in the form that queries take. */
+/** The names of a session and of its links, in the form that queries take. */
 export function connectionsOf(of: OfSession & Pick<SessionReport, 'branches'>): readonly string[] {
   return [sessionOf(of), ...(of.branches ?? [])]
 }

@@ -114,7 +114,7 @@ async function awaitEnd(
   const find = async (): Promise<readonly LockReport[]> => {
     // In this order, the command cannot miss a lock that moves between two queries.
     const found: LockReport[] = []
-    // An ended session is not listed, so this is the only way to find its direct sessions (branches).
+    // An ended session is not listed, so this is the only way to find its links.
     for (const session of own) found.push(...(await findLocks(cluster, { session })))
     for (const sibling of siblingsOf(target, await findSessions(cluster))) {
       // A program may have thousands of sessions, and a lock stays in one with the same id.

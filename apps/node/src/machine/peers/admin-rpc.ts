@@ -93,7 +93,7 @@ export interface SessionFacts
     Pick<SessionReport, 'forMs' | 'silentMs' | 'held' | 'waiting' | 'isTokenRemoved'> {}
 
 export interface LinkFacts extends Pick<SessionFacts, 'session' | 'held' | 'waiting'> {
-  /** The id of the client's primary session. */
+  /** The id of the link's session. */
   readonly id: string
 }
 

@@ -69,7 +69,7 @@ export class SavedSessions {
     if (!this.#mayGrantLease(now) || this.#restoring.waitsFullLease) return undefined
     const forMs = Math.min(wantedMs, this.#node.keptMs)
     if (this.#renewSaved(id, now)) return { forMs, isRegistered: true }
-    // With this offer the client would keep its earlier extension (T5), which the disk may no longer cover.
+    // With this offer a client of 0.5.0 would keep its earlier extension, which the disk may no longer cover.
     if (phase === 'attached' && !this.#restoring.awaited.has(id)) return undefined
     const listed = this.#listed.get(id) ?? { until: now, isWritten: false }
     this.#renew(id, listed, now)

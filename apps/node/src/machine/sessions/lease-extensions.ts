@@ -25,7 +25,7 @@ export class LeaseExtensions {
     const { self, membership, routes, authorityMs, outbox } = this.#context
     const { registrations } = routes
     const known = registrations.of(route)
-    // During a `move` the client counts offers at once (T5), so none may outlast the entry that it carries.
+    // During a `move` a client of 0.5.0 counts offers at once, so none may outlast the entry that it carries.
     const mostMs = known?.isComplete === false ? known.entry.waitMs : Infinity
     const waitMs = Math.min(this.#waitMs(askedMs), mostMs)
     if (waitMs === 0) {
@@ -46,7 +46,7 @@ export class LeaseExtensions {
       return this.#context.extendOnDisk(route, forMs, onEnd, now)
     const { note } = this.#context
     note.erase(now)
-    // The client would count this offer at once, and so before the round in which the note is erased (T5, T8).
+    // A client of 0.5.0 would count this offer at once, and so before the round in which the note is erased (T8).
     if (route.phase === 'attached' && note.stands) return undefined
     if (!this.#hasEntry(route, waitMs)) {
       const entry = { id: route.id, route: route.number, waitMs, node: self, program: open.program }

@@ -414,5 +414,5 @@ def test_a_token_of_the_environment_reaches_no_other_agent(accept, monkeypatch):
 def test_an_older_agent_is_refused(accept, revision):
     call = in_thread(lambda: lock("a").__enter__())
     accept(revision=revision)
-    with pytest.raises(LockError, match="the agent runs Holdfast 0.4.0 or .*to 0.5.0 first"):
+    with pytest.raises(LockError, match=r"the agent runs Holdfast 0\.4\.0 or .*0\.5\.0 first"):
         call.result(PATIENCE)

@@ -18,54 +18,34 @@ test('the pings of a replay bring the suspicion no closer', () => {
   expect(afterPings(0, 10, 20).stalledAt).toBe(afterPings(0, 600).stalledAt)
 })
 
-test('only a renewal that is overdue hurries the next ping', () => {
-  expect([afterPings(0, 10).pingBy, afterPings(0, 600).pingBy]).toEqual([610, 800])
+test('a node that owes a pong gets no extra ping', () => {
+  const lease = afterPings(0)
+  lease.asked({ call: 1, at: 2_400, after: 0, unread: 0 })
+  expect(lease.pingBy).toBe(2_400 + 600)
 })
 
-/** The session replays at n2, which falls silent at 0. At 1,600 n3 offers a lease. */
-function withSilentNode(locks: number): LastingBench {
+test('a program that wakes late reads its sockets before it suspects the node', () => {
   const bench = new LastingBench()
-  for (let held = 0; held < locks; held += 1) {
-    bench.hold()
-    if (held % 1_024 === 0) bench.pong(1)
-  }
+  bench.hold()
+  bench.pass(600)
+  bench.ping()
+  bench.now = 2_000
+  bench.put({ kind: 'tick' })
+  bench.pass(300)
+  bench.pong(1)
+  bench.pass(300)
+  expect(bench.take()).toEqual([])
+})
+
+test('a session leaves a node that hangs during its replay', () => {
+  const bench = new LastingBench()
+  bench.hold()
   bench.cut(1)
   bench.replayAt(2)
   bench.ping()
-  bench.pass(1_600)
-  bench.dialed(3)
-  expect(bench.take()).toContain('3 attach')
-  bench.promise(3)
-  return bench
-}
-
-test('a pause of its node does not restart a large failover', () => {
-  const bench = withSilentNode(15_000)
-  bench.pass(500)
-  bench.ping()
-  bench.pong(2)
-  const outputs = bench.take()
-  expect(outputs).not.toContain('3 confirm')
-  expect(outputs).toEqual(expect.arrayContaining(['3 hang-up', '2 reclaim']))
-})
-
-test('a large session leaves a hung node with a quarter of its lease left', () => {
-  const bench = withSilentNode(15_000)
-  bench.pass(500)
-  expect(bench.take()).toEqual([])
-  bench.pass(50)
+  bench.pass(1_700)
+  bench.replayAt(3)
   expect(bench.take()).toContain('3 confirm')
-})
-
-test('it waits no longer when the connection ends', () => {
-  const bench = withSilentNode(1_000)
-  expect(bench.take()).toEqual([])
-  bench.cut(2)
-  expect(bench.take()).toContain('3 confirm')
-})
-
-test('a small session does not wait', () => {
-  expect(withSilentNode(1).take()).toContain('3 confirm')
 })
 
 test('a ping lies behind few frames of full records', () => {

@@ -57,15 +57,12 @@ test.for([
   ])
 })
 
-test('the standby connection serves first, and a refusal leads to the next node', () => {
-  const bench = holding()
-  bench.pass(400)
-  bench.ping()
+test('a refusal leads to the next node', () => {
+  const bench = closed()
+  bench.pass(1)
   bench.dialed(2)
-  bench.pong(2)
-  closed(bench).pass(1)
   bench.event(2, { kind: 'closed', reason: 'refused' })
-  expect(bench.take()).toEqual(['1 hang-up', ...CLOSE_AT_2, '2 hang-up', 'dial'])
+  expect(bench.take()).toEqual(['1 hang-up', 'dial', ...CLOSE_AT_2, '2 hang-up', 'dial'])
 })
 
 test('a node that still answers the last unlocks keeps the session', () => {

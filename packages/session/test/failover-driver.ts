@@ -24,6 +24,7 @@ class FailoverDriver {
       {
         put: this.#put,
         emit: () => undefined,
+        nextNumber: () => OWN_CALL,
         handleEvent: (event, now) => this.#handleEvent(event, now),
         ping: (now) => this.#failover.ping(OWN_CALL, now),
         onNews: (update) => this.#put({ kind: 'news', news: update }),
@@ -50,7 +51,7 @@ class FailoverDriver {
     if (call.kind === 'close') this.#end(undefined, call.isLoss)
     else if (call.kind === 'give-up') this.#givenUp.push(call)
     else if (call.kind === 'ping') {
-      this.#failover.ping(call.call, now, false, call.tasks && { tasks: call.tasks })
+      this.#failover.ping(call.call, now, call.tasks && { tasks: call.tasks })
       this.#failover.take({ kind: 'tick' }, now)
     } else if ('lock' in call && this.#givenUp.some(({ locks }) => locks.includes(call.lock))) {
       // The `give-up` would silently drop this later call, but the program is waiting for its answer.

@@ -1,5 +1,6 @@
 /** The rules of `docs/failover.md` that the client keeps. */
 import { describe, expect, test } from 'vitest'
+import { SECOND_LOOK_MS } from '../src/failover/session-lease.ts'
 import { AUTHORITY_MS, LastingBench } from './lasting-bench.ts'
 
 const LEAVING = { kind: 'leaving', forMs: 5_000 }
@@ -22,7 +23,7 @@ describe('the session looks for another node', () => {
       'its node has not answered for a third of a lease',
       (session) => {
         session.ping()
-        session.pass(AUTHORITY_MS / 3)
+        session.pass(AUTHORITY_MS / 3 + SECOND_LOOK_MS)
       },
     ],
   ])('when %s', (_, trouble) => {
@@ -48,7 +49,7 @@ describe('the session looks for another node', () => {
     const session = holding()
     session.pass(AUTHORITY_MS / 5)
     session.ping()
-    session.pass(1_000)
+    session.pass(1_000 + SECOND_LOOK_MS)
     session.dialed(2)
     session.take()
     session.pong(1)
@@ -156,6 +157,35 @@ describe('C2: only the newest attach', () => {
     expect(session.outputs).toEqual([])
   })
 
+  test('the confirm names the lease that the session keeps', () => {
+    const session = holding()
+    session.ping()
+    session.pong(1, AUTHORITY_MS, { extendedMs: 10_000 })
+    session.pass(500)
+    session.cut(1)
+    session.replayAt(2)
+    const [{ leaseMs }] = session.sent('confirm')
+    expect(leaseMs).toBeGreaterThan(9_000)
+    session.cut(2)
+    session.pass(leaseMs - 1)
+    expect(session.take()).not.toContain('ended')
+    session.pass(1)
+    expect(session.take()).toContain('ended')
+  })
+
+  test('a node of 0.5.0 gets the confirm only when its own lease lasts as long', () => {
+    const session = holding()
+    session.ping()
+    session.pong(1, AUTHORITY_MS, { extendedMs: 9_000 })
+    session.cut(1)
+    session.dialed(2)
+    session.promise(2, AUTHORITY_MS, { epoch: undefined })
+    expect(session.take()).not.toContain('2 confirm')
+    session.pass(100)
+    session.pong(2, AUTHORITY_MS, { epoch: undefined, offeredMs: 9_000 })
+    expect(session.sent('confirm')).toEqual([expect.not.objectContaining({ leaseMs: expect.anything() })])
+  })
+
   test('a ban at the next node ends the session', () => {
     const session = holding()
     session.cut(1)
@@ -167,8 +197,8 @@ describe('C2: only the newest attach', () => {
 })
 
 describe('the earlier connection', () => {
-  function moved(outliveMs) {
-    const session = holding({ outliveMs })
+  function moved() {
+    const session = holding()
     session.event(1, LEAVING)
     session.replayAt(2)
     session.event(2, { kind: 'resumed' })
@@ -177,7 +207,7 @@ describe('the earlier connection', () => {
 
   test('ends without `close`, which would free the locks', () => {
     expect(
-      moved(10_000)
+      moved()
         .take()
         .filter((step) => step.startsWith('1 ')),
     ).toEqual(['1 hang-up'])
@@ -191,15 +221,14 @@ describe('C4: order', () => {
     session.cut(1)
     session.call({ kind: 'cancel', lock })
     session.dialed(2)
-    session.promise(2)
     session.take()
-    session.event(2, { kind: 'replay' })
+    session.promise(2)
     session.call({ kind: 'query', what: 'status' })
     session.call({ kind: 'unlock', lock })
     session.event(2, { kind: 'resumed' })
     expect(session.take()).toEqual([
-      ...['2 reclaim', '2 request', '2 reclaims-end', '2 query'],
-      ...['tell moved', '2 cancel', '2 unlock'],
+      ...['new promise', 'tell moving', '2 confirm', '2 reclaim', '2 request', '2 reclaims-end'],
+      ...['2 query', 'tell moved', '2 cancel', '2 unlock'],
     ])
   })
 
@@ -209,7 +238,7 @@ describe('C4: order', () => {
     session.dialed(2)
     session.promise(2)
     session.call({ kind: 'query', what: 'status' })
-    session.event(2, { kind: 'replay' })
+    session.event(2, { kind: 'resumed' })
     expect(session.sent('query')).toHaveLength(1)
   })
 
@@ -220,51 +249,10 @@ describe('C4: order', () => {
     session.replayAt(2)
     const reclaimed = () => session.sent('reclaim').flatMap(({ entries }) => entries).length
     expect(reclaimed()).toBeLessThan(5_000)
+    // The first pong is for the ping that follows the confirm.
+    session.pong(2)
     session.pong(2)
     expect([reclaimed(), session.take().at(-1)]).toEqual([5_000, '2 reclaims-end'])
-  })
-})
-
-describe('the spare', () => {
-  function busy() {
-    const session = holding({ hasOthers: true })
-    for (const _ of [1, 2]) {
-      session.pass(400)
-      session.ping()
-      session.pong(1)
-    }
-    expect(session.take()).toEqual(['dial'])
-    return session
-  }
-
-  test('is at another node, and its own lease counts for no lock', () => {
-    const session = busy()
-    session.dialed(2, 'n1')
-    session.pong(2)
-    session.dialed(3)
-    session.pong(3)
-    expect(session.take()).toEqual(['2 spare', '2 close', '2 hang-up', 'dial', '3 spare'])
-    session.cut(1)
-    expect(session.take()).toEqual(['tell moving', '3 introduce', '3 attach'])
-    session.promise(3)
-    expect(session.take()).toContain('3 confirm')
-  })
-
-  test('is given up soon when it has died unnoticed', () => {
-    const session = busy()
-    session.dialed(2)
-    session.pong(2)
-    session.cut(1)
-    session.pass(400)
-    expect(session.take().slice(-2)).toEqual(['2 hang-up', 'dial'])
-  })
-
-  test('is not opened for a session without locks', () => {
-    const session = new LastingBench({ hasOthers: true })
-    session.ping()
-    session.pass(400)
-    session.ping()
-    expect(session.take()).toEqual([])
   })
 })
 

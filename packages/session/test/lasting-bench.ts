@@ -10,16 +10,13 @@ export class LastingBench {
   outputs = []
   #pings = new Map()
   #numbers = 0
-  #terms
 
-  constructor({ canFailOver = true, saves = false, hasOthers = false, ...terms } = {}) {
-    this.#terms = { outliveMs: 10_000, ...terms }
+  constructor({ canFailOver = true, saves = false, hasOthers = false } = {}) {
     this.facts = { saves, hasOthers }
-    const first = { connection: 1, ...this.#terms }
     this.machine = createLastingSession({
       secret: 'secret_of_this_test',
       limits: { ...CLIENT_LIMITS, sessionTimeoutMs: 0 },
-      first,
+      first: 1,
     })
     this.call({ kind: 'introduce', name: 'test' })
     this.#open(1)
@@ -51,7 +48,7 @@ export class LastingBench {
   take() {
     return this.outputs.splice(0).flatMap(({ kind, call, event, news, connection }) => {
       if (call?.kind === 'ping' || event?.kind === 'pong') return []
-      if (news !== undefined) return news.kind === 'moved' ? ['new promise'] : []
+      if (news !== undefined) return news.isNewRoute ? ['new promise'] : []
       if (event !== undefined) return [`tell ${event.outcome ?? event.kind}`]
       return [connection === undefined ? kind : `${connection} ${call?.kind ?? kind}`]
     })
@@ -96,7 +93,8 @@ export class LastingBench {
 
   /** Answers the last ping on that connection. */
   pong(connection, authorityMs = AUTHORITY_MS, more = {}) {
-    this.event(connection, { ...this.#pings.get(connection), kind: 'pong', authorityMs, ...more })
+    const pong = { kind: 'pong', authorityMs, epoch: 1, ...more }
+    this.event(connection, { ...this.#pings.get(connection), ...pong })
   }
 
   cut(connection) {
@@ -108,20 +106,19 @@ export class LastingBench {
   }
 
   dialed(connection, node) {
-    this.put({ kind: 'dialed', connection, ...this.#terms })
+    this.put({ kind: 'dialed', connection })
     this.#open(connection, node)
   }
 
   /** Answers an `attach`. */
-  promise(connection, authorityMs) {
+  promise(connection, authorityMs, more) {
     this.event(connection, { kind: 'attached', id: 'id', ...this.facts })
-    this.pong(connection, authorityMs)
+    this.pong(connection, authorityMs, more)
   }
 
-  /** Answers a dial and its `attach`, and asks for the replay. */
+  /** Answers a dial and its `attach`. The replay follows. */
   replayAt(connection) {
     this.dialed(connection)
     this.promise(connection)
-    this.event(connection, { kind: 'replay' })
   }
 }

@@ -1,18 +1,18 @@
 import { expect, test, vi } from 'vitest'
 import { clientLimits, ProgramMachine } from '../src/internal.ts'
-import { Demand } from '../src/program/demand.ts'
-import { Member } from '../src/program/member.ts'
+import { Sender } from '../src/ledger/trees.ts'
+import { Demand } from '../src/links/demand.ts'
 
-const options = { limits: clientLimits(), first: { connection: 1, outliveMs: 0, mayBreak: true } }
+const options = { limits: clientLimits(), first: 1 }
 const newProgram = () =>
-  new ProgramMachine({ reconnect: true, hasBranches: () => false, addresses: () => 1 })
-const tell = (session: Member, event: object, now = 0) =>
+  new ProgramMachine({ reconnect: true, addresses: () => 1 })
+const tell = (session, event: object, now = 0) =>
   session.handle({ kind: 'event', connection: 1, event }, now)
 
-function open(program: ProgramMachine, now: number, authorityMs = 60_000): Member {
+function open(program: ProgramMachine, now: number, authorityMs = 60_000) {
   program.primary.want()
   program.review(now)
-  const session = program.onDialed(options, undefined)
+  const session = program.onDialed(options)
   tell(session, { kind: 'opened', session: 'n1/1', node: 'n1', leaseMs: 60_000 }, now)
   tell(session, { ...session.drain().at(-1).call, kind: 'pong', authorityMs }, now)
   program.onPrepared(session)
@@ -20,7 +20,7 @@ function open(program: ProgramMachine, now: number, authorityMs = 60_000): Membe
 }
 
 /** Returns a function that grants the request. */
-function ask(session: Member) {
+function ask(session) {
   const [call, lock] = [session.nextNumber(), session.nextNumber()]
   const resource = { space: 's', name: 'a' }
   const flags = { mode: 'EX', noQueue: false, useValue: false, notify: true }
@@ -28,7 +28,7 @@ function ask(session: Member) {
   return () =>
     tell(session, { kind: 'completion', call, lock, outcome: 'granted', mode: 'EX', token: 1n })
 }
-const hold = (session: Member) => ask(session)()
+const hold = (session) => ask(session)()
 
 test('sessions that end soon one after the other are opened with longer and longer pauses', () => {
   const program = newProgram()
@@ -52,7 +52,7 @@ test.each([
   const program = newProgram()
   program.primary.want()
   program.review(0)
-  const session = program.onDialed(options, undefined)
+  const session = program.onDialed(options)
   tell(session, { kind: 'opened', session: 'n1/1', node: 'n1', leaseMs: 6_000 })
   if (hasPong) tell(session, { ...session.drain().at(-1).call, kind: 'pong', authorityMs: 3_000 })
   program.outputs.length = 0
@@ -80,7 +80,7 @@ test.each([
 ])('when another node answers, a session from a drained node %s', (_, isGranted) => {
   const program = newProgram()
   program.primary.want()
-  const observer = program.onDialed(options, undefined)
+  const observer = program.onDialed(options)
   tell(observer, { kind: 'opened', session: 'n2/1', node: 'n2', leaseMs: 60_000 })
   const ping = observer.drain().at(-1).call
   tell(observer, { kind: 'attached', id: 'a' })
@@ -112,16 +112,14 @@ test.each([
 ])('a session keeps its %s when its node begins to leave while it reopens lockspaces', (_, use) => {
   const program = newProgram()
   program.primary.want()
-  const session = program.onDialed(options, undefined)
+  const session = program.onDialed(options)
   tell(session, { kind: 'opened', session: 'n2/1', node: 'n2', leaseMs: 60_000 })
   tell(session, { ...session.drain().at(-1).call, kind: 'pong', authorityMs: 60_000 })
   use(session)
   tell(session, { kind: 'leaving', forMs: 60_000 })
   program.onPrepared(session)
   program.review(0)
-  expect(program.primary.isSearching).toBe(true)
-  expect(open(program, 0) === program.current).toBe(true)
-  program.review(0)
+  expect(program.primary.session === session).toBe(true)
   expect([session.ended, session.ledger.locks.size]).toEqual([undefined, 1])
 })
 
@@ -164,7 +162,11 @@ test('the end of the last session passes its barriers, and lifts the backpressur
   const [session, resource] = [open(program, 0), { space: 's', name: 'a' }]
   const request = { kind: 'request', mode: 'EX', noQueue: false, useValue: false, notify: true }
   program.scheduler.share(session.failover.sender, [])
-  program.scheduler.pause('s', 0)
+  // An unsettled request on a link holds up the others for its name.
+  const link = new Sender({ isOpen: true, send: (open) => session.ledger.markSent(open) })
+  program.scheduler.share(link, [])
+  const first = session.ledger.add({ kind: 'call', call: { ...request, call: 9, lock: 9, resource } })
+  program.scheduler.put(link, Object.assign(first, { sender: link }), 0)
   for (let call = 10; call < 10 + 2_048; call += 1)
     session.handle({ kind: 'call', call: { ...request, call, lock: call, resource } }, 0)
   const onPassed = vi.fn()
@@ -184,36 +186,4 @@ test('requests keep their order when a second session is lost while they are rep
   lanes.remove(noted[2])
   for (const request of begun) lanes.add(request, 'repeated')
   expect(noted.map(() => lanes.take(true, true))).toEqual([1, 2, 4, undefined])
-})
-
-test('a branch ends with a primary session whose expiry is first noticed by a refresh', () => {
-  const program = new ProgramMachine({
-    reconnect: true,
-    hasBranches: () => true,
-    addresses: () => 1,
-  })
-  const primary = open(program, 0, 3_000)
-  const resource = { space: 's', name: 'a' }
-  const status = { node: 'n1', members: [{ id: 1, node: 'n1', address: 'a' }] }
-  const target = { node: 'n2', of: program.branches, status, misses: 0 }
-  const branch = new Member({ ...options, scheduler: program.scheduler }, program)
-  tell(branch, { kind: 'opened', session: 'n2/1', node: 'n2', leaseMs: 60_000 })
-  tell(branch, { ...branch.drain().at(-1).call, kind: 'pong', authorityMs: 60_000 })
-  hold(primary)
-  hold(branch)
-  for (let at = 0; at < 100; at += 1) program.branches.sessionFor(resource, 0)
-  program.branches.onCandidate(target, 0, branch, { directory: [{}], status })
-  expect(program.branches.isInUse).toBe(true)
-  program.review(5_000)
-  expect([primary.hasLostLocks, branch.hasLostLocks]).toEqual([true, true])
-})
-
-test('what one session learns of a node serves every seeker', () => {
-  const program = newProgram()
-  const [{ search }, seeker] = [program, {}]
-  open(program, 0, 0)
-  for (let round = 0; round < 9; round += 1) search.onFailed(seeker, 'branch', 0)
-  expect([search.avoids('n1', 500), search.dialAt(seeker)]).toEqual([true, 60_000])
-  open(program, 500)
-  expect([search.avoids('n1', 500), search.dialAt(seeker)]).toEqual([false, 500])
 })

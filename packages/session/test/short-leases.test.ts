@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { StandIn } from '../src/internal.ts'
 import { SessionLease } from '../src/failover/session-lease.ts'
 import { LastingBench } from './lasting-bench.ts'
 import { bench, opened } from './session-bench.ts'
@@ -24,13 +23,6 @@ test('a lease does not grow when it only loses less to the drift of clocks', () 
     trust.answered({ kind: 'pong', call: 1, sent: at, authorityMs: (900 - at) * 0.9 }, at)
   }
   expect(trust.stalledAt).toBe(810 / 5 + 810 / 3)
-})
-
-test('a stand-in pings sooner after a short lease, too', () => {
-  const standIn = new StandIn({ pingMsMax: 400, mayBlockMs: 60_000 }, 0)
-  standIn.answer({ ...opened, leaseMs: 10_000 })
-  standIn.heardNews({ kind: 'answered', at: 0, authorityMs: 725 })
-  expect([standIn.ping(144), standIn.ping(145)?.kind]).toEqual([undefined, 'ping'])
 })
 
 test('an idle session moves to a short lease only when its quick attempts find no other', () => {

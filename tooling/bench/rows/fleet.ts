@@ -93,7 +93,7 @@ async function measureDeploy(options: MeasureOptions): Promise<Finding> {
     subscribe('net.client.socket', onDial)
     await Promise.all(names.map(start))
     startMs = performance.now() - since
-    // The standby connections belong to the start.
+    // The first pings belong to the start.
     await delay(options.forMs)
     unsubscribe('net.client.socket', onDial)
   })

@@ -6,7 +6,7 @@ import { type Connection, connections } from './virtual/network.ts'
 type Wire = typeof import('@holdfast/session/wire')
 
 /** The program's own work, and what opens a connection. Any other message but a ping is a poll, whatever its name. */
-const NO_POLLS = new Set(['request', 'unlock', 'ticket', 'introduce', 'spare'])
+const NO_POLLS = new Set(['request', 'unlock', 'ticket', 'introduce', 'spare', 'link'])
 const LENGTH_BYTES = 4
 
 export async function trafficOf(process: string): Promise<Counts> {

@@ -24,11 +24,11 @@ const atHome = calm.map((event) =>
   event.kind === 'granted' ? { ...event, isAtHome: true } : event,
 )
 
-const onBranch = others.map((event) =>
-  event.kind === 'granted' ? { ...event, isOnBranch: true } : event,
+const onLink = others.map((event) =>
+  event.kind === 'granted' ? { ...event, isOnLink: true } : event,
 )
 
-const history = [...starts, ...atHome, ...onBranch]
+const history = [...starts, ...atHome, ...onLink]
 const kill: InjectedFault = {
   fault: 'kill',
   proof: 'n1 ended by SIGKILL',
@@ -70,10 +70,10 @@ describe('the outcome of a run', () => {
     })
   })
 
-  test('is red when no client has opened a branch', () => {
+  test('is red when no client has opened a link', () => {
     expect(judgeRun([...starts, ...atHome, ...others], [kill], undefined)).toMatchObject({
       isGreen: false,
-      error: 'no lock was granted on a branch',
+      error: 'no lock was granted on a link',
     })
   })
 

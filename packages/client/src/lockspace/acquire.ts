@@ -288,7 +288,7 @@ class Acquisition extends WaitingCall<Lock> {
       const session = parentOf(context, options.parent)?.home ?? this.manager.last()
       const lock = newLock(context, session, resource, options)
       const call = firstCall(context, lock, options, DEFAULTS[this.#kind])
-      if (!(AT_HOME in options)) session.machine.failover.mayUseLink(call.call)
+      if (!(AT_HOME in options)) session.machine.failover.mayUseLink = call.call
       this.manager.machine.scheduler.onAdmitted(call.call)
       const kept = options.keep === true ? new KeptLock(context.manager.kept, lock) : undefined
       this.#lock = lock

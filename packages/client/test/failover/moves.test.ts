@@ -144,21 +144,6 @@ test.each([
   expect(signal.reason).toMatchObject({ reason: 'connection-lost' })
 })
 
-test('at a node of version 1 that leaves, old locks stay, new ones go elsewhere, and the session ends with its last lock', async () => {
-  await using play = await start(undefined, { version: 1 })
-  const { nodes, cluster, space, ends } = play
-  const old = await space.acquire('a')
-  nodes.leave('n1')
-  await until(() => cluster.node === 'n2')
-  expect([(await space.acquire('b')).handle.session, old.held]).toEqual(['n2/2', true])
-  await old.unlock()
-  await until(() => !nodes.line(0).isOpen)
-  expect([ends, nodes.line(0).calls.map(({ kind }) => kind)]).toEqual([
-    [],
-    ['introduce', 'ticket', 'request', 'unlock', 'close'],
-  ])
-})
-
 test('a raw session tells the node that it will not move, and ends with its connection', async () => {
   const nodes = Object.assign(new SeveralNodes(['n1']), { outliveMs: 60_000 })
   const heard: string[] = []

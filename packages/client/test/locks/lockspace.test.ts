@@ -144,26 +144,6 @@ describe('a lost lock', () => {
     expect(signal.reason).toMatchObject({ reason: 'stalled' })
   })
 
-  test('is noticed by every session when the machine was suspended, also by that of a leaving node', async () => {
-    const [first, second] = [createFakeNode(), createFakeNode()]
-    const ports = [first.openPort, second.openPort]
-    const cluster = await createCluster({
-      openPort: () => (ports.shift() as typeof first.openPort)(),
-      clock: { now: () => 0, jumps: () => first.jumps },
-    })
-    const acquiring = cluster.lockspace('orders').acquire('a')
-    await first.grantNext()
-    const old = await acquiring
-    first.emit({ kind: 'leaving', forMs: 2_000 })
-    await turn()
-    const acquiringNext = cluster.lockspace('orders').acquire('b')
-    await second.grantNext()
-    const next = await acquiringNext
-    expect([old.held, next.held]).toEqual([true, true])
-    first.jumps += 1
-    expect([next.held, old.held]).toEqual([false, false])
-  })
-
   test('waits no longer at a node that leaves while the client moves to it', async () => {
     const nodes = [createFakeNode(), createFakeNode(), createFakeNode()] as const
     const ports = nodes.map(({ openPort }) => openPort)

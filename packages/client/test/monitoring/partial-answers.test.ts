@@ -36,36 +36,13 @@ async function open() {
   return { node, session }
 }
 
-test.each([PARTIAL, ...['changed', 'quota', 'forbidden', undefined].map(refusal)])(
-  'a flush is repeated after %o',
-  async (first) => {
-    const [{ node, session }, onEnd] = [await open(), vi.fn()]
-    session.flush(resource, onEnd)
-    await answer(node, first)
-    expect(onEnd).not.toHaveBeenCalled()
-    const { filter } = await answer(node, { locks: [] })
-    expect(filter?.resource).toEqual(first.code === 'forbidden' ? undefined : resource)
-    expect(onEnd).toHaveBeenCalledOnce()
-  },
-)
-
-test('a burst of flushes shares a later query, which visits every member', async () => {
-  const [{ node, session }, onEnd] = [await open(), vi.fn()]
-  for (let at = 0; at < 2_000; at += 1) session.flush({ space: 's', name: `${at}` }, onEnd)
-  for (let at = 0; at < 8; at += 1) await answer(node, { locks: [held] })
-  expect(onEnd).toHaveBeenCalledTimes(8)
-  expect(await answer(node, { locks: [] })).toMatchObject({ filter: { session: '0' } })
-  expect(onEnd).toHaveBeenCalledTimes(2_000)
-})
-
-test('the end of a session ends all queued flushes and queries', async () => {
+test('the end of a session ends all queued queries', async () => {
   const { node, session } = await open()
-  const calls = Array.from({ length: 5_000 }, () => [
-    new Promise<void>((resolve) => session.flush(resource, resolve)),
+  const calls = Array.from({ length: 5_000 }, () =>
     session.page({ kind: 'query', what: 'locks', scope: 'cluster' }).catch(({ code }) => code),
-  ])
+  )
   node.cut('cable')
-  expect(new Set(await Promise.all(calls.flat()))).toEqual(new Set([undefined, 'session-closed']))
+  expect(new Set(await Promise.all(calls))).toEqual(new Set(['session-closed']))
 })
 
 test.each([

@@ -5,8 +5,8 @@ import { SessionLink } from '../../src/connection/thread/keepalive.ts'
 
 test('a pause before the program publishes its lease does not lengthen it for the thread', () => {
   const { port1: port, port2 } = new MessageChannel()
-  const words = () => new Int32Array(new SharedArrayBuffer(12))
-  const link = new SessionLink({ port, ofSession: words(), ofProgram: words() }, 1, sharedNow)
+  const words = new Int32Array(new SharedArrayBuffer(32))
+  const link = new SessionLink(words, 1, sharedNow, { newPort: () => port })
   link.publish({ connection: 1 }, sharedNow() - 5_000)
   const { shared, now } = receiveMessageOnPort(port2).message.published
   link.close()

@@ -69,6 +69,8 @@ export class FailoverManager implements CallSink, LinksContext {
   isTaken = false
   /** For the keepalive thread: until when the program may rely on a lease that the thread does not know. */
   programUntil: Instant = -Infinity
+  /** The number of the request that may take a link. Any other one goes to the home. */
+  mayUseLink: number | undefined
   readonly #options: FailoverOptions
   readonly #owner: FailoverOwner
   readonly #timeout: SessionTimeout
@@ -88,7 +90,6 @@ export class FailoverManager implements CallSink, LinksContext {
   /** The time of the last input. */
   #now: Instant = 0
   #watchedAt: Instant = 0
-  #mayUseLink: number | undefined
   #closing: Closing | undefined
   /** True if the session has ended with a persistent lock. */
   #leavesOrphans = false
@@ -101,7 +102,7 @@ export class FailoverManager implements CallSink, LinksContext {
     this.scheduler = options.scheduler ?? new Scheduler()
     this.search = options.search ?? new NodeSearch()
     this.ledger = new Ledger({
-      put: hasLinks ? (output) => this.#emit(output) : owner.emit,
+      put: hasLinks ? this.#emit : owner.emit,
       onSettled: (open, was) => this.scheduler.onSettled(this.senderOf(open), open, was),
     })
     this.conn = new NodeConnection(first, limits.guardMs, owner.put)
@@ -195,16 +196,11 @@ export class FailoverManager implements CallSink, LinksContext {
     else this.scheduler.put(this.senderOf(open), open, now) // C4
   }
 
-  /** Lets the request with this number take a link. Any other one goes to the home. */
-  mayUseLink(call: number): void {
-    this.#mayUseLink = call
-  }
-
   /** Each later call on a lock, or below it, uses the link of its request. */
   #chooseLink(links: Links, open: OpenCall, now: Instant): void {
     const { lock, asked } = open
     const { call } = asked
-    if (call.kind === 'request' && lock !== undefined && call.call === this.#mayUseLink) {
+    if (call.kind === 'request' && lock !== undefined && call.call === this.mayUseLink) {
       const isPlain = call.alone === true && call.parent === undefined && call.persistent !== true
       if (isPlain) lock.sender = links.senderFor(call.resource, now)
     } else if (call.kind === 'open-space') links.onOpening(call.space)
@@ -231,7 +227,7 @@ export class FailoverManager implements CallSink, LinksContext {
     this.scheduler.putFirst(sender.current, open)
   }
 
-  #emit(output: SessionOutput): void {
+  readonly #emit = (output: SessionOutput): void => {
     const asked: OwnQuery | undefined = output.kind === 'answered' ? output.asked : undefined
     if (asked?.call.kind === 'open-space') this.links?.onOpened()
     if (output.kind === 'answered' && asked?.onAnswer) asked.onAnswer(output.answer, this.#now)

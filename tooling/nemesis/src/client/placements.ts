@@ -4,7 +4,7 @@ import { hostOf, LOOPBACK_URL, type Member, peerUrlOf, urlOf } from '../processe
 /**
  * Where a client runs. `node` is an index among the members; a negative one counts from the end. A local
  * client runs on that node's host. A remote client has its own host, and dials that node first. A direct
- * client uses the nodes' advertised addresses, so it opens direct sessions (branches).
+ * client uses the nodes' advertised addresses, so it opens links.
  */
 export type Placement =
   | { readonly kind: 'local'; readonly node: number }

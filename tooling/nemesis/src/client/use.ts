@@ -34,8 +34,8 @@ export async function use(given: Use): Promise<void> {
     const lock = await cluster.lockspace(LOCKSPACE).acquire(name, { mode })
     const token = lock.token === undefined ? {} : { token: String(lock.token) }
     const isAtHome = home !== undefined && cluster.node === home
-    const isOnBranch = !lock.handle.session.startsWith(`${cluster.node}/`)
-    writeEvent({ kind: 'granted', at: now(), client, call, ...token, isAtHome, isOnBranch })
+    const isOnLink = !lock.handle.session.startsWith(`${cluster.node}/`)
+    writeEvent({ kind: 'granted', at: now(), client, call, ...token, isAtHome, isOnLink })
     await workUnder(lock, given)
     await lock.unlock()
   } catch (error) {

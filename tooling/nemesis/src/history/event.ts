@@ -4,13 +4,13 @@
 type ClientEvent =
   | (ClientEventBase<'asked'> & { readonly name: string; readonly mode: 'EX' | 'PR' })
   /**
-   * `isAtHome`: the session was at the node on the client's own host. `isOnBranch`: it was a direct session
-   * (branch).
+   * `isAtHome`: the session was at the node on the client's own host. `isOnLink`: the lock was
+   * on a link.
    */
   | (ClientEventBase<'granted'> & {
       readonly token?: string
       readonly isAtHome?: boolean
-      readonly isOnBranch?: boolean
+      readonly isOnLink?: boolean
     })
   /** The client asked its lock handle whether the lock is held, and the answer was yes. */
   | ClientEventBase<'held'>

@@ -5,7 +5,7 @@ import { LOCKSPACE } from '../processes/access-file.ts'
 import { lockerOf } from './shapes.ts'
 
 const AT_ONCE = 1_000
-/** So many unlocks all but certainly reach each branch. */
+/** So many unlocks all but certainly reach each link. */
 const PROBES = 50
 
 process.on('disconnect', () => process.exit())

@@ -9,7 +9,7 @@ import { LOCKSPACE } from '../processes/access-file.ts'
 import { startNodes, type TrialNode } from './nodes.ts'
 import { lockerOf, SHAPES, type Shape } from './shapes.ts'
 
-/** Long enough for the first views, for standby connections, and for a late loss to show. */
+/** Long enough for the first views, and for a late loss to show. */
 const SETTLE_MS = 3_000
 /** The bystander asks for new names this often. */
 const ROUND_MS = 500
@@ -18,7 +18,7 @@ type Switch = 'single' | 'full' | 'hang' | 'stop' | 'roll' | 'logs'
 
 const flags = new Command('many-locks')
   .option('--locks <count>', 'how many locks the program holds', Number, 100_000)
-  .option('--single', 'the program has one session, and no branches')
+  .option('--single', 'the program opens no links')
   .option('--may-block-ms <ms>', "the program's option mayBlockMs", Number)
   .option('--full', 'the locks have an option, so they need full records')
   .addOption(new Option('--shape <shape>', 'what it locks').choices(SHAPES).default('names'))

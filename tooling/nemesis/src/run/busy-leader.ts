@@ -1,4 +1,4 @@
-/** The trial `busy-leader`. Programs at n1 have branches at n3, which is partitioned, frozen or killed. No lock may be lost. */
+/** The trial `busy-leader`. Programs at n1 have links at n3, which is partitioned, frozen or killed. No lock may be lost. */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { createRandom } from '@holdfast/primitives'
@@ -53,13 +53,13 @@ export async function* leaderRounds(folder: string, rounds: number): AsyncGenera
   const file = new URL('../client/leaders.ts', import.meta.url)
   const options = { file, host, settings, log: join(folder, 'leaders.log') }
   const leaders = await startProgram<LeadersOrder, readonly LeaderReport[]>(options)
-  const haveBranches = async (): Promise<boolean> =>
+  const haveLinks = async (): Promise<boolean> =>
     (await leaders.ask('look')).every(({ direct, nodes }) => !direct || nodes.includes(n3.name))
   await awaitWhole(cluster)
   for (let index = 0; index < rounds; index += 1) {
     const fail = FAILURES[index % FAILURES.length] as Failure
     await leaders.ask('start')
-    prove(await pollUntil(haveBranches, POLL_MS), `a program had no branch at ${n3.name}`)
+    prove(await pollUntil(haveLinks, POLL_MS), `a program had no link at ${n3.name}`)
     await fail(cluster, n3)
     const programs = await leaders.ask('stop')
     await awaitWhole(cluster)

@@ -8,8 +8,8 @@ export interface ClientCoverage {
   readonly remote: number
   /** The grants that local programs got from their own node, over loopback. */
   readonly loopbackGrants: number
-  /** Grants through a direct session (branch), at a node other than that of the program's main session. */
-  readonly branchGrants: number
+  /** Grants through a link, at a node other than the session's home. */
+  readonly linkGrants: number
 }
 
 type Started = Extract<Event, { readonly kind: 'started' }>
@@ -24,8 +24,8 @@ export function countClients(history: readonly Event[]): ClientCoverage {
   const local = starts.filter(({ isLocal }) => isLocal).length
   const grants = history.filter((event) => event.kind === 'granted')
   const loopbackGrants = grants.filter(({ isAtHome }) => isAtHome).length
-  const branchGrants = grants.filter(({ isOnBranch }) => isOnBranch).length
-  return { local, remote: starts.length - local, loopbackGrants, branchGrants }
+  const linkGrants = grants.filter(({ isOnLink }) => isOnLink).length
+  return { local, remote: starts.length - local, loopbackGrants, linkGrants }
 }
 
 /** Returns why the run has not tested each kind of client, or `undefined`. */
@@ -34,8 +34,8 @@ export function findMissingKind(history: readonly Event[]): string | undefined {
   if (odd !== undefined) {
     return `the ${odd.isLocal ? 'local' : 'remote'} client ${odd.client} was ${odd.isLocal ? 'not ' : ''}on loopback`
   }
-  const { remote, loopbackGrants, branchGrants } = countClients(history)
+  const { remote, loopbackGrants, linkGrants } = countClients(history)
   if (loopbackGrants === 0) return 'no lock was granted over loopback'
-  if (branchGrants === 0) return 'no lock was granted on a branch'
+  if (linkGrants === 0) return 'no lock was granted on a link'
   return remote === 0 ? 'no client was remote' : undefined
 }

@@ -18,7 +18,7 @@ export function formatOutcome(outcome: Outcome): string {
     ...(more > 0 ? [`and ${more} more`] : []),
     ...(error === undefined ? [] : [`red, because ${error}`]),
     `${clients.local} local clients (${clients.loopbackGrants} grants over loopback), ${clients.remote} remote clients`,
-    `${clients.branchGrants} grants on branches`,
+    `${clients.linkGrants} grants on links`,
     `${rows.length} faults, ${outcome.grants} grants, ${outcome.failedCalls} failed calls, ${violations.length} violations`,
   ].join('\n')
 }

@@ -17,7 +17,7 @@ import { PERIODS_MS, phaseOf, type Round } from './trial-rounds.ts'
 
 /**
  * The time from the holder's first ping to the earliest partition, in ms. By then each program has its
- * standby connection.
+ * extended lease.
  */
 const SETTLE_MS = 3 * PERIODS_MS.ping
 /** Timeout for each step of a round, in ms. Ample even on a loaded host. */

@@ -27,6 +27,6 @@ export const nodeLanes: LaneRules<NodeInput> = {
   overtakes(input) {
     if (input.kind !== 'session-call') return input.kind === 'session-opened'
     const { kind } = input.call
-    return kind === 'ping' || kind === 'ticket' || kind === 'attach'
+    return kind === 'ping' || kind === 'ticket' || kind === 'attach' || kind === 'link'
   },
 }

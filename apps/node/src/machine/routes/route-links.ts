@@ -42,7 +42,10 @@ export class RouteLinks {
   }
 
   /** Call this only while the route has a lease, whose expiry ends its links. */
-  record(route: Route, hosts: readonly Incarnation[], now: Instant): void {
+  record(route: Route, hosts: readonly Incarnation[], ping: number, now: Instant): void {
+    // A ping may overtake an earlier one while the connection is full, and the earlier list may lack a link.
+    if (ping < route.linksPing) return
+    route.linksPing = ping
     route.links = hosts
     if (hosts.length === 0) this.homes.delete(route)
     else this.homes.add(route)

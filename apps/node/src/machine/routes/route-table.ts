@@ -15,6 +15,8 @@ export interface Route {
   readonly home?: Incarnation
   /** At the home: the incarnations of the nodes at which the route has links. */
   links: readonly Incarnation[]
+  /** The number of the ping that has listed them. */
+  linksPing: number
   /** True once a link is lost. The route is then unfinished again, and only a failover ends that. */
   isLost: boolean
   /** Set from a `confirm` until this route's lease lasts as long as the one that the client has kept. */
@@ -96,6 +98,7 @@ export class RouteTable {
     const route = {
       ...name,
       links: [],
+      linksPing: 0,
       isLost: false,
       activeAt: now,
       entriesLeft: 0,

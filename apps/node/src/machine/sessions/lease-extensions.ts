@@ -28,14 +28,16 @@ export class LeaseExtensions {
     // During a `move` a client of 0.5.0 counts offers at once, so none may outlast the entry that it carries.
     const mostMs = known?.isComplete === false ? known.entry.waitMs : Infinity
     const waitMs = Math.min(this.#waitMs(askedMs), mostMs)
-    if (waitMs === 0) {
+    const keptMs = this.#keptMs(route, now)
+    if (waitMs === 0 && keptMs === 0) {
       if (registrations.isExpired(route, now)) registrations.end(route) // T3
       return undefined
     }
     // A node lease of the former timing may be longer than `promiseMs`.
     const leaseMs = Math.min(authorityMs(now), membership.timing.promiseMs)
     const limitMs = membership.extensionLimit() - now // T9
-    const forMs = Math.min(leaseMs + waitMs, this.#context.maxExtendedMs(now), limitMs)
+    const wantedMs = Math.max(leaseMs + waitMs, keptMs)
+    const forMs = Math.min(wantedMs, this.#context.maxExtendedMs(now), limitMs)
     if (forMs <= leaseMs) return undefined
     const onEnd = (): void => {
       if (!this.#sessions.has(open.session)) return
@@ -60,9 +62,20 @@ export class LeaseExtensions {
     const { table, registrations } = this.#context.routes
     const route = table.get(open.session)
     if (route === undefined) return true
+    if (this.#keptMs(route, now) > 0) return false
     const waitMs = this.#waitMs(askedMs)
     if (waitMs > 0 && this.#context.note.stands) return false
     return waitMs === 0 ? !registrations.isExpired(route, now) : this.#hasEntry(route, waitMs)
+  }
+
+  /**
+   * What is left of the lease that the session has kept from a single node's last start (C2). It may be longer than the
+   * session's timeout. Unless this start grants it again, the failover and all other programs wait for its end.
+   */
+  #keptMs({ awaitedLease }: Route, now: Instant): Millis {
+    const { membership, awaitsSessions } = this.#context
+    if (awaitedLease === undefined || !awaitsSessions()) return 0
+    return hasAlwaysBeenAlone(membership.view) ? Math.max(0, Math.ceil(awaitedLease.until - now)) : 0
   }
 
   #hasEntry(route: Route, waitMs: Millis): boolean {

@@ -36,7 +36,7 @@ export class Pings {
     const grantedMs = renewed ? lifetimes.grantLease(renewed.session, now) : 0
     const extension = renewed && grantedMs > 0 && lifetimes.extend(renewed.session, timeoutMs, now)
     const route = links && routes.table.get(session)
-    if (route && grantedMs > 0) routes.links.record(route, links, now) // K1
+    if (route && grantedMs > 0) routes.links.record(route, links, call, now) // K1
     if (renewed && renews) renewed.side = session
     if (renewed) this.#watchBlock(renewed, isOfThread(ping), now)
     // The session lease expires before the node's lease does, so the client must learn the cause in advance.

@@ -42,9 +42,9 @@ test('a script has its own measure: its rounds, and not the faults of chance', (
   expect(findCoverageGaps({ ...calm, rounds: 0 }, 200, { schedule: 'quiet-rings' })).toHaveLength(1)
 })
 
-test('most worlds with programs must use branches', () => {
-  const idleness = (branchWorlds: number) =>
-    findCoverageGaps({ ...busy(10_000), branchWorlds }, 200, { programs: true })
-  expect(idleness(100)).toEqual(['100 of 200 worlds used branches; most must'])
+test('most worlds with programs must use links', () => {
+  const idleness = (linkWorlds: number) =>
+    findCoverageGaps({ ...busy(10_000), linkWorlds }, 200, { programs: true })
+  expect(idleness(100)).toEqual(['100 of 200 worlds used links; most must'])
   expect(idleness(101)).toEqual([])
 })

@@ -42,8 +42,6 @@ const MARGIN = { program: 4 / 3, cluster: 5 / 3 }
 const LEAST = { program: 1 / 3, cluster: 1 / 6 }
 /** How many lease durations after a fault each lease is renewed. */
 const RECOVERY = { program: 1 / 2, graceful: 1 / 2, cluster: 2 }
-/** A shorter rest between two blocks may leave no time for an answer from a node. */
-const SHORT_REST_MS = 250
 const ROUNDING_MS = 0.01
 
 interface Setup {
@@ -95,22 +93,6 @@ export class FaultLog {
       const toleratedMs = Math.max(timeoutMs - MARGIN[scope] * promiseMs, LEAST[scope] * promiseMs)
       return until - from > toleratedMs + ROUNDING_MS
     })
-  }
-
-  /** True if one block of the program has closely followed another, and the effects could last until `since`. */
-  hadSteps(program: string, since?: Instant): boolean {
-    const blocks = this.#blocks(program, since)
-    return blocks.some(
-      ({ from }, at) => from - (blocks[at - 1]?.until ?? -Infinity) < SHORT_REST_MS,
-    )
-  }
-
-  /** True if a connection of the program has broken during a block, and the effects could last until `since`. */
-  hadCutInBlock(program: string, since?: Instant): boolean {
-    const cuts = this.#entries.filter((one) => one.kind === 'outage' && one.program === program)
-    return this.#blocks(program, since).some((block) =>
-      cuts.some(({ from }) => block.from <= from && from <= block.until),
-    )
   }
 
   /** True when something had failed at some time in this span, and the cluster had not recovered from it. */

@@ -6,11 +6,6 @@
 /** The release that has these defects. A test demands that the list is empty in any later one. */
 export const LISTED_AT_RELEASE = '0.5.0'
 
-export const KNOWN_FAILURES = {
-  'lock-lost-in-steps':
-    'A program that works in synchronous steps, with a few ms between them, can lose its locks, above all in a failover.',
-  'lock-lost-in-block':
-    'A program can lose its locks if its connections break while it blocks its event loop.',
-} as const
+export const KNOWN_FAILURES = {} as const satisfies Record<string, string>
 
 export type KnownFailure = keyof typeof KNOWN_FAILURES

@@ -1,7 +1,7 @@
 import { OWN_CANCEL } from '@holdfast/node/internal/rights'
 import type { Incarnation } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
-import { type LockMode, type Outcome, KEEPALIVE_CALL } from '@holdfast/session/internal'
+import { KEEPALIVE_CALL, type LockMode, type Outcome } from '@holdfast/session/internal'
 import { DefaultMap } from '../base/default-map.ts'
 import { type Checker, Violation } from './checker.ts'
 

@@ -7,12 +7,12 @@ import {
   type KeepaliveInput,
   type KeepaliveOutput,
   KeepaliveSession,
+  type LeaseNews,
   type MirroredLock,
   MirrorReader,
   type MirrorRecord,
   type RouteState,
   type SharedMemory,
-  type LeaseNews,
 } from '@holdfast/session/internal'
 import type { ClientSetup } from './contract.ts'
 import { type ClientProcess, createAlarm } from './process.ts'

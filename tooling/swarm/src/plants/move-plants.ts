@@ -27,8 +27,8 @@ export const movePlants: readonly Bug[] = [
     also: [
       {
         file: 'packages/session/src/failover/failover.ts',
-        find: '!this.isBlocked && now >=',
-        replace: 'now >=',
+        find: '!this.isBlocked && this.#outlivesHome',
+        replace: 'this.#outlivesHome',
       },
     ],
     note: "C8: another node's pong bridges an expiry during a long loop",
@@ -79,19 +79,10 @@ export const movePlants: readonly Bug[] = [
   {
     name: 'newcomer-promises',
     file: routeCalls,
-    find: '|| !routes.barrier.takesAttaches',
-    replace: '',
+    find: '!isWelcome || !routes.barrier.takesAttaches',
+    replace: '!isWelcome',
     note: 'a node takes a session while some members do not know that node, so their roll calls miss it',
     schedule: 'newcomer-unknown',
-  },
-  {
-    name: 'old-trust-kept',
-    seed: 3,
-    file: 'packages/session/src/failover/session-lease.ts',
-    find: "if (update.kind === 'moved') this.withdraw()",
-    replace: '',
-    note: 'after its `confirm` a client still trusts the longer promise of the last node',
-    schedule: 'broken-moves',
   },
   {
     name: 'hang-up-frees-a-route',
@@ -176,8 +167,8 @@ export const movePlants: readonly Bug[] = [
     name: 'late-request-taken',
     seed: 4,
     file: masterRoutes,
-    find: 'for (const lower of all.slice(1)) lower.isOutdated = true',
-    replace: '',
+    find: 'one.isOutdated ||= one.number < (all[0]?.number ?? 0)',
+    replace: 'void one',
     note: 'a master takes a request of the last route, which the client has made again on the next one',
     schedule: 'late-conversions',
   },

@@ -1,5 +1,4 @@
 import { agentPlants } from './agent-plants.ts'
-import { branchPlants } from './branch-plants.ts'
 import { callPlants } from './call-plants.ts'
 import { clientPlants } from './client-plants.ts'
 import { clockPlants } from './clock-plants.ts'
@@ -8,6 +7,7 @@ import { fastPathPlants } from './fast-path-plants.ts'
 import { formerMemberPlants } from './former-member-plants.ts'
 import { freeingPlants } from './freeing-plants.ts'
 import { libraryPlants } from './library-plants.ts'
+import { linkPlants } from './link-plants.ts'
 import { lockPlants } from './lock-plants.ts'
 import { loneMovePlants } from './lone-move-plants.ts'
 import { membershipPlants } from './membership-plants.ts'
@@ -62,7 +62,7 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   moves: [...movePlants, ...freeingPlants, ...loneMovePlants],
   timeout: timeoutPlants,
   library: libraryPlants,
-  branches: branchPlants,
+  links: linkPlants,
   tickets: [...ticketPlants, ...reservationPlants, ...savedStatePlants],
   rights: rightsPlants,
   agents: agentPlants,

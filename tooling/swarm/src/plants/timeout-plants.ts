@@ -8,7 +8,6 @@ const routes = 'apps/node/src/machine/routes/routes.ts'
 const extensions = 'apps/node/src/machine/sessions/lease-extensions.ts'
 const pings = 'apps/node/src/machine/sessions/pings.ts'
 const disk = 'apps/node/src/machine/restart/saved-sessions.ts'
-const client = 'packages/session/src/failover/session-timeout.ts'
 const lease = 'packages/session/src/failover/session-lease.ts'
 
 const pollsAlways: Edit = {
@@ -22,7 +21,7 @@ export const timeoutPlants: readonly Bug[] = [
   {
     name: 'extension-ignored',
     file: lease,
-    find: 'Math.max(this.baseUntil, this.extension.until)',
+    find: 'Math.max(this.baseUntil, this.extendedUntil)',
     replace: 'this.baseUntil',
     note: 'a program loses its locks in an outage that the timeout tolerates',
     schedule: 'network-down',
@@ -80,8 +79,8 @@ export const timeoutPlants: readonly Bug[] = [
   {
     name: 'polls-ignore-entries',
     file: routes,
-    find: 'this.barrier.hasGraceElapsed &&\n',
-    replace: '(this.barrier.hasGraceElapsed || !this.registry.pending.isEmpty) &&\n',
+    find: 'return this.barrier.hasGraceElapsed &&',
+    replace: 'return (this.barrier.hasGraceElapsed || !this.registry.pending.isEmpty) &&',
     also: [pollsAlways],
     note: 'members start and answer polls while they await a session',
     schedule: 'move-reaches-one',
@@ -95,7 +94,7 @@ export const timeoutPlants: readonly Bug[] = [
   {
     name: 'deferred-polls-stay',
     file: routes,
-    find: 'this.#passes.push(this.rounds.resumePolls())',
+    find: ', this.rounds.resumePolls()',
     replace: '',
     note: 'a poll that had to wait is never sent',
     schedule: 'move-dies-with-client',
@@ -123,39 +122,6 @@ export const timeoutPlants: readonly Bug[] = [
     replace: 'one.route === route\n',
     note: 'a late `move` removes the entry of the current route',
     schedule: 'moves-overtake',
-  },
-  {
-    name: 'empty-session-inherits',
-    file: client,
-    find: 'inherits && !this.#ledger.isEmpty',
-    replace: 'inherits',
-    note: 'a session without locks keeps its extension through a failover',
-    schedule: 'move-reaches-one',
-  },
-  {
-    name: 'old-expiry-outlasts-the-offer',
-    file: lease,
-    find: 'extension.until < this.offer.until ? extension : this.offer',
-    replace: 'extension',
-    note: 'a client relies on more than its next node has recorded',
-    schedule: 'timeout-lowered',
-  },
-  {
-    name: 'offer-counts-at-once',
-    file: lease,
-    find: 'extension.until < this.offer.until ? extension : this.offer',
-    replace: 'this.offer',
-    note: 'a client relies on an offer before its `move` has reached all members',
-    schedule: 'move-reaches-one',
-  },
-  {
-    name: 'later-offer-counts-without-entry',
-    file: lease,
-    find: 'this.#hasOffer ? last.extension : NONE',
-    replace: 'last.extension',
-    note: 'a session that was idle at its attach relies on an offer for which no member waits',
-    schedule: 'call-in-failover',
-    also: [{ file: client, find: 'last.timeoutMs !== undefined && ', replace: 'false && ' }],
   },
   {
     name: 'first-lease-before-the-recovery',

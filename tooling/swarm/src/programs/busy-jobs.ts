@@ -1,6 +1,6 @@
 /**
- * The jobs of a program that locks so often that it opens direct sessions to the masters (branches). They
- * check that branches are transparent to the program.
+ * The jobs of a program that locks so often that it opens links to the masters. They
+ * check that links are transparent to the program.
  */
 import { type Completion, type Lock, type LockHandle, LockLostError } from '@holdfast/client'
 import { Violation } from '../checkers/checker.ts'
@@ -8,7 +8,7 @@ import { drawHoldMs, holding, type Job, type JobContext, take } from './jobs.ts'
 import { delay } from './virtual-system.ts'
 
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
-/** More than the client library needs to count the program as busy, and to open its branches. */
+/** More than the client library needs to count the program as busy, and to open its links. */
 const BURST = 120
 const CHILD = { name: 'child', mode: 'EX' } as const
 
@@ -27,7 +27,7 @@ const burst: Job = async (context) => {
   await Promise.all([0, 1, 2, 3].map(() => lane().catch(context.checkError)))
 }
 
-/** Makes pairs of calls without a pause, so that the first branch opens between the two calls of some pair. */
+/** Makes pairs of calls without a pause, so that the first link opens between the two calls of some pair. */
 const pipeline: Job = async ({ cluster, process, checker, random, checkError }) => {
   const space = cluster.lockspace('order')
   const pair = async (name: string): Promise<void> => {
@@ -56,7 +56,7 @@ const pipeline: Job = async ({ cluster, process, checker, random, checkError }) 
   await Promise.all(Array.from({ length: 8 }, () => lane().catch(checkError)))
 }
 
-/** Waits for one name a few times, which alone opens a branch at its master. */
+/** Waits for one name a few times, which alone opens a link at its master. */
 const contention: Job = async (context) => {
   const space = context.cluster.lockspace('rush')
   const lane = async (): Promise<void> => {
@@ -92,7 +92,7 @@ const spread: Job = async (context) => {
   await hold(NAMES.slice(0, 4))
 }
 
-/** Makes calls on a name of its own without waiting for the earlier ones. Only `acquire` may use a branch. */
+/** Makes calls on a name of its own without waiting for the earlier ones. Only `acquire` may use a link. */
 const inOrder: Job = async (context) => {
   const { cluster, process, checker, random } = context
   const [space, name] = [cluster.lockspace('order'), checker.newOwner(process.program)]
@@ -124,7 +124,7 @@ const inOrder: Job = async (context) => {
   }
 }
 
-/** Waits on a branch for a lock that it holds on its first connection. The unlock must not wait for that grant. */
+/** Waits on a link for a lock that it holds at its home. The unlock must not wait for that grant. */
 const behindItself: Job = async ({ cluster, process, checker }) => {
   const [space, name] = [cluster.lockspace('order'), checker.newOwner(process.program)]
   const relayed = space.enqueue({ name, mode: 'EX', alone: true })
@@ -172,7 +172,7 @@ const crossing: Job = async (context) => {
   })
 }
 
-/** Holds one root on a branch and on the first connection. */
+/** Holds one root on a link and at its home. */
 async function withTwinRoots(
   { cluster, process, checker }: JobContext,
   work: (routed: Lock, relayed: LockHandle) => Promise<void>,
@@ -189,7 +189,7 @@ async function withTwinRoots(
 }
 
 /**
- * Requests on a branch a child that it holds on its first connection. That call must end without a deadlock
+ * Requests on a link a child that it holds at its home. That call must end without a deadlock
  * search.
  */
 const belowItself: Job = (context) =>

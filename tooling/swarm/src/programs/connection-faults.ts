@@ -114,7 +114,7 @@ export async function disconnectPrograms(
   if (world.nodes.some((one) => one.machine?.status(one.localNow()).state === 'leaving')) return
   for (let outage = 0; outage <= brokenMoves; outage += 1) {
     const remote = [...sockets.open].filter(({ isDirect }) => !isDirect)
-    // In the last outage a program notices the loss of its standby connection first.
+    // In the last outage a program notices the loss of its links before that of its home.
     if (outage === BROKEN_MOVES) remote.reverse()
     for (const [process, [socket, ...others]] of Map.groupBy(remote, (one) => one.process)) {
       simulation.trace.add(simulation.now, process.program, 'cut from', 'all nodes')

@@ -75,7 +75,7 @@ export function createPrograms(
       ...asLeader,
     }
     const setup = withOwnTimeout(usual, world)
-    // A node without a thread opens no branches.
+    // A node without a thread opens no links.
     if (habit === 'none' || at === 1 || habits.chance(1, 3)) return setup
     if (habit === 'threads') return withThread(setup, world, habits)
     // An embedded program loses its locks with its node, and is no user.

@@ -5,7 +5,7 @@ import { delay } from './virtual-system.ts'
 const SHORT_LOCKS = 200
 /** So many requests come within the length of one lease. */
 const PER_LEASE = 50
-/** Enough requests to make the program dial each node at which it has no branch. */
+/** Enough requests to make the program dial each node to which it has no link. */
 const BURST = 40
 
 /** Rests while the lease of a node runs out, until only its last moments are left. Returns false when no lease does so. */

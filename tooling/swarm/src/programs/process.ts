@@ -25,9 +25,9 @@ interface ObservedTraffic {
   readonly move: PromiseWithResolvers<void>
   /** How many moves its sessions have begun. */
   moves: number
-  /** True from a `confirm` of the first session until `resumed`. */
+  /** True from a `confirm` of the session until `resumed`. */
   isMoving: boolean
-  /** True from the handshake of a first session until the next `pong`. */
+  /** True from the handshake of a session until the next `pong`. */
   isOpening?: boolean
   /** The secret of its newest session. */
   secret?: string | undefined

@@ -24,7 +24,6 @@ import {
 import { Violation } from '../checkers/checker.ts'
 import { type Claim, conflict } from '../checkers/conflict.ts'
 import type { IsExempt } from '../checkers/exemptions.ts'
-import type { KnownFailure } from '../checkers/known-failures.ts'
 import { grantedTimeoutMs, hasOtherTiming } from '../faults/tolerances.ts'
 import type { World } from '../world/world.ts'
 import { AccessFile } from './access-file.ts'
@@ -202,18 +201,8 @@ export class ProgramChecker {
   #reportLoss(program: string, what: string, error: unknown, since = this.now): void {
     const { faults } = this
     const sentence = `${program} ${what} after ${faults.describe(program, since)}: ${error}`
-    const isLoss = LockLostError.is(error)
-    this.#world.report({
-      kind: isLoss ? 'lost-lock' : 'failed-call',
-      checker: 'programs',
-      sentence,
-      known: isLoss ? this.#knownCause(program, since) : undefined,
-    })
-  }
-
-  #knownCause(program: string, since: number): KnownFailure | undefined {
-    if (this.faults.hadSteps(program, since)) return 'lock-lost-in-steps'
-    return this.faults.hadCutInBlock(program, since) ? 'lock-lost-in-block' : undefined
+    const kind = LockLostError.is(error) ? 'lost-lock' : 'failed-call'
+    this.#world.report({ kind, checker: 'programs', sentence })
   }
 
   #exceeds({ program, host }: Process, timeoutMs: number, since = this.now): boolean {

@@ -40,7 +40,7 @@ export interface ProgramSetup {
   readonly random: Random
   /** True when each process takes a persistent lock, and leaves it as an orphan. */
   readonly leavesOrphan: boolean
-  /** True when each process begins with a burst of locks, and so opens direct sessions (branches). */
+  /** True when each process begins with a burst of locks, and so opens links. */
   readonly isBusy: boolean
   start(): Process
   connect(options: TunedOptions): Promise<Cluster>

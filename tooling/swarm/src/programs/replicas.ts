@@ -68,7 +68,7 @@ export function withOwnNode(
 const replicasOf = new WeakMap<World, readonly Replica[]>()
 
 class Replica {
-  /** True if its program opens branches. */
+  /** True if its program opens links. */
   readonly isBusy: boolean
   readonly #sockets: Sockets
   readonly #name: string
@@ -158,7 +158,7 @@ class Replica {
     })
   }
 
-  /** Holds locks that the replicas share, most of them in its branches, and blocks. Some replica may end meanwhile. */
+  /** Holds locks that the replicas share, most of them on its links, and blocks. Some replica may end meanwhile. */
   readonly blocker: Job = async (context) => {
     const { cluster, process, checker, random } = context
     const key = `replicas/${random.pick(['a', 'b', 'c'])}`

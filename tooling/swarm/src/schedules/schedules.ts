@@ -8,8 +8,8 @@ import { firstNodeLost } from './bootstrap/first-node-lost.ts'
 import { firstNodeReplaced } from './bootstrap/first-node-replaced.ts'
 import { namesakeBehindACut } from './bootstrap/namesake-behind-a-cut.ts'
 import { triedAlone } from './bootstrap/tried-alone.ts'
-import { branchNodeFails } from './failover/branch-node-fails.ts'
 import { lateRequests } from './failover/late-requests.ts'
+import { linkNodeFails } from './failover/link-node-fails.ts'
 import { loneMoves } from './failover/lone-moves.ts'
 import { lyingClient } from './failover/lying-client.ts'
 import { manyMembers } from './failover/many-members.ts'
@@ -163,7 +163,7 @@ export const schedules: readonly Schedule[] = [
   movesInFaults,
   rollingRestarts,
   oneNodeFails,
-  branchNodeFails,
+  linkNodeFails,
   lateConversions,
   supportComesLate,
   masterDiesUnheard,

@@ -126,22 +126,14 @@ describe.each([0, 10_000])('with a session timeout of %d ms', (sessionTimeoutMs)
   })
 })
 
-const steps: History = [24_000, 25_305].map((from) => [block, from, 1_300])
-
-test.each<[History, string | undefined]>([
-  [[[crash('n1'), 23_000, Infinity], ...steps], 'lock-lost-in-steps'],
-  [
-    [
-      [crash('n1'), 23_000, Infinity],
-      [block, 23_000, 7_000],
-    ],
-    undefined,
-  ],
-  [[[block, 23_000, 7_000]], undefined],
-])('a lock that is lost after %j is the known failure %s', (history, known) => {
+test('a program that works in steps while a node fails may lose no lock', () => {
+  const steps: History = [24_000, 25_305].map((from) => [block, from, 1_300])
+  const history: History = [[crash('n1'), 23_000, Infinity], ...steps]
   const { excusesLoss, findings } = after(history, { sessionTimeoutMs: 10_000 })
   excusesLoss()
-  expect(findings).toMatchObject([{ kind: 'lost-lock', known }])
+  expect(findings).toEqual([
+    { kind: 'lost-lock', checker: 'programs', sentence: expect.stringContaining('block of p') },
+  ])
 })
 
 test('a crash costs a request its place only before the client has learned that place', () => {

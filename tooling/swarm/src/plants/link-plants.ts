@@ -1,0 +1,173 @@
+import type { Bug } from './plant.ts'
+
+const order = 'packages/session/src/ledger/scheduler.ts'
+const links = 'packages/session/src/links/links.ts'
+const failover = 'packages/session/src/failover/failover.ts'
+const routes = 'apps/node/src/machine/routes/routes.ts'
+const party = 'packages/session/src/links/deadlock-party.ts'
+const joint = 'packages/lock-engine/src/deadlock/joint-parties.ts'
+
+const ofLinks: readonly Bug[] = [
+  {
+    name: 'link-unrecorded',
+    file: links,
+    find: "link.phase = 'recording'\n    this.#outdateRecord()",
+    replace: "link.phase = 'recording'\n    if (this.#record === 'current') this.#onRecorded()",
+    note: 'K1: a link takes locks although the home has not recorded it',
+    schedule: 'link-node-fails',
+  },
+  {
+    name: 'record-erased-under-locks',
+    file: links,
+    find: 'if (!this.#isInUse(link)) this.#close(link, now) // K2',
+    replace: 'this.#close(link, now)',
+    note: 'K2: a session closes a lost link that has locks, and the home erases its record',
+    schedule: 'link-node-fails',
+  },
+  {
+    name: 'lost-link-ignored',
+    file: links,
+    find: 'this.#session.failOver() // K3',
+    replace: 'continue',
+    also: [
+      {
+        file: failover,
+        find: "(kind === 'route-lost') this.failOver()",
+        replace: "(kind === 'route-lost') return",
+      },
+    ],
+    note: 'K3: a session does not fail over when it has lost a link with locks',
+    schedule: 'link-node-fails',
+  },
+  {
+    name: 'home-answers-under-its-lease',
+    file: routes,
+    find: 'home === undefined && !hasStartedPoll // K4',
+    replace: 'false',
+    note: 'K4: the locks of a broken link are freed while the home still grants the lease',
+  },
+  {
+    name: 'link-polls-once',
+    file: routes,
+    find: "if (route.home !== undefined) this.rounds.begin('roll-call'",
+    replace: "if (false) this.rounds.begin('roll-call'",
+    note: "K4: a member answers a link's only poll, and the client then attaches there",
+  },
+  {
+    name: 'home-ignores-lost-host',
+    file: 'apps/node/src/machine/routes/route-links.ts',
+    find: 'this.#lose(route, now) // K5',
+    replace: 'return',
+    note: "K5: the names of a link's dead node open before the session has failed over",
+    schedule: 'link-node-fails',
+  },
+  {
+    name: 'link-overtakes',
+    file: order,
+    find: 'sender.isShared = true',
+    replace: '',
+    note: 'U1: a call on a link passes an earlier call on its name',
+  },
+  {
+    name: 'first-link-overtakes',
+    file: links,
+    find: 'ledger.calls.each()',
+    replace: '[]',
+    note: 'U1: a call on the first link passes a call from before that link opened',
+  },
+  {
+    name: 'link-overtakes-conversion',
+    seed: 2,
+    file: order,
+    find: 'if (converter === sender)',
+    replace: 'if (true)',
+    note: 'U2: a request on a link comes before the down-conversion that another node has answered',
+  },
+  {
+    name: 'queued-call-never-settles',
+    file: order,
+    find: "sender.isShared && was === 'sent'",
+    replace: "sender.isShared && was !== 'unsent' && open.state === 'ended'",
+    note: 'the unlock of a lock waits behind the request that waits for it',
+  },
+  {
+    name: 'link-is-a-party',
+    file: party,
+    find: 'link?.conn.isJoint === false',
+    replace: 'false',
+    note: 'J1: the deadlock search takes a link for another program, and misses a cycle through it',
+  },
+  {
+    name: 'program-waits-for-itself',
+    file: joint,
+    find: 'if (suspects.length === 0) return []',
+    replace: 'return []',
+    note: 'a call waits for ever for a lock that its program holds on another link',
+  },
+  {
+    name: 'own-lock-needs-the-search',
+    file: party,
+    find: 'if (blocker === undefined) return',
+    replace: 'return',
+    note: 'J2: a call waits for a lock that its program holds on another link, until the search comes',
+  },
+  {
+    name: 'backlog-out-of-order',
+    file: 'packages/session/src/ledger/lanes.ts',
+    find: 'lane.addLast(noted)',
+    replace: 'lane.addFirst(noted)',
+    note: 'U3: of the requests that have waited in the backlog, a later one begins first',
+    schedule: 'broken-moves',
+  },
+  {
+    name: 'all-programs-one-party',
+    seed: 20,
+    file: 'packages/lock-engine/src/deadlock/tables-graph.ts',
+    find: '.slice(0, partyLengthMax)',
+    replace: '.slice(0, 1)',
+    note: 'the search takes the sessions of two programs as one party, and denies a call that is on no cycle',
+  },
+]
+
+/** Virtual clients have no links, but they fail over under all checkers. */
+const ofKeptLeases: readonly Bug[] = [
+  {
+    name: 'failover-shortens-lease',
+    file: failover,
+    find: 'if (!ledger.isEmpty) next.lease.keep(last.lease.until)',
+    replace: '',
+    note: 'C2: a session gives up its extension in a failover, and loses its locks in the next fault',
+    schedule: 'steps-in-failures',
+    programs: true,
+  },
+  {
+    name: 'kept-lease-untold',
+    file: failover,
+    find: '...entries, ...leaseMs })',
+    replace: '...entries })',
+    note: 'C2: a client relies on the lease of its last node, and does not tell the next one',
+    schedule: 'move-reaches-one',
+  },
+  {
+    name: 'kept-lease-not-awaited',
+    file: 'apps/node/src/machine/sessions/route-calls.ts',
+    find: 'leaseMs > 0 ? now + onOwnClock(leaseMs) : -Infinity',
+    replace: '-Infinity',
+    note: 'C2: a node replaces the earlier routes before its own lease lasts as long as theirs',
+    schedule: 'move-reaches-one',
+  },
+  {
+    name: 'empty-session-keeps-lease',
+    file: failover,
+    find: 'if (!ledger.isEmpty) next.lease.keep(',
+    replace: 'next.lease.keep(',
+    note: 'C2: a session without locks keeps its lease through a failover, and no node waits for that',
+    schedule: 'call-in-failover',
+  },
+]
+
+/** Mutations of the rules for links, by which a busy program reaches the masters directly, and for the one lease behind them. */
+export const linkPlants: readonly Bug[] = [
+  ...ofLinks.map((bug): Bug => ({ ...bug, programs: true })),
+  ...ofKeptLeases,
+]

@@ -23,11 +23,14 @@ export function isEffect({ kind }: SessionEvent): boolean {
 export class KnownRoutes {
   /** Session ids are unique within a world. */
   readonly #bySession = new Map<number, KnownRoute>()
+  /** A link has the number of its home's route, and is replaced with it. */
+  readonly #links = new Map<number, Pick<KnownRoute, 'secret' | 'number'>>()
   readonly #confirmed = new DefaultMap<string, { highest: number }>(() => ({ highest: 1 }))
 
   onCall({ session, call }: CallFact): void {
     const secret = call.kind === 'ticket' ? offerIn(call.ticket)?.secret : undefined
     if (secret !== undefined) this.#bySession.set(session, { secret, number: 1, hasLedger: false })
+    if (call.kind === 'link') this.#links.set(session, { secret: call.secret, number: call.route })
     if (call.kind === 'attach')
       this.#bySession.set(session, { secret: call.secret, number: call.route, hasLedger: false })
     const route = this.#bySession.get(session)
@@ -43,7 +46,7 @@ export class KnownRoutes {
 
   /** True when some node has received the `confirm` of a later route. */
   isReplaced(session: number): boolean {
-    const route = this.#bySession.get(session)
+    const route = this.#bySession.get(session) ?? this.#links.get(session)
     return route !== undefined && route.number < this.#confirmed.of(route.secret).highest
   }
 }

@@ -48,6 +48,7 @@ const ofLinks: readonly Bug[] = [
   },
   {
     name: 'link-polls-once',
+    seed: 955000109,
     file: routes,
     find: "if (route.home !== undefined) this.rounds.begin('roll-call'",
     replace: "if (false) this.rounds.begin('roll-call'",
@@ -154,10 +155,11 @@ const ofKeptLeases: readonly Bug[] = [
     find: 'leaseMs > 0 ? now + onOwnClock(leaseMs) : -Infinity',
     replace: '-Infinity',
     note: 'C2: a node replaces the earlier routes before its own lease lasts as long as theirs',
-    schedule: 'move-reaches-one',
+    schedule: 'move-after-lowering',
   },
   {
     name: 'empty-session-keeps-lease',
+    seed: 2,
     file: failover,
     find: 'if (!ledger.isEmpty) next.lease.keep(',
     replace: 'next.lease.keep(',

@@ -7,6 +7,8 @@ const SHORT_LOCKS = 200
 const PER_LEASE = 50
 /** Enough requests to make the program dial each node to which it has no link. */
 const BURST = 40
+/** Some locks outlast a recovery. A link without locks would merely close when its node fails. */
+const LONG_ONE_IN = 10
 
 /** Rests while the lease of a node runs out, until only its last moments are left. Returns false when no lease does so. */
 async function awaitLastMoments({ checker, random }: JobContext): Promise<boolean> {
@@ -28,8 +30,10 @@ export const leader: Job = async (context) => {
   await hold(async () => {
     const holdMs = random.pick([2, 300])
     const tasks: Promise<void>[] = []
-    const ask = (): void =>
-      void tasks.push(hold(() => delay(random.below(holdMs))).catch(context.checkError))
+    const ask = (): void => {
+      const forMs = random.chance(1, LONG_ONE_IN) ? 3 * checker.promiseMs : random.below(holdMs)
+      tasks.push(hold(() => delay(forMs)).catch(context.checkError))
+    }
     const rests = random.chance(2, 3)
     while (tasks.length < SHORT_LOCKS && !process.isClosed) {
       const count = rests && (await awaitLastMoments(context)) ? BURST : 1

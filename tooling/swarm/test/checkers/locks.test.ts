@@ -270,6 +270,19 @@ describe('service-exclusion', () => {
     const bad = { process: process('n3'), copies: [copy('a/r', 31, 'EX')] }
     expect(() => checker.onTables?.({ tables: [...tables, bad] })).toThrow(/lock 31/)
   })
+
+  test("a link's copy counts until its session has confirmed a later route", () => {
+    const checker = createServiceExclusion()
+    const tables = [1, 2].map((session) => ({
+      process: process(`n${session}`),
+      copies: [{ ...copy('a/r', 7, 'EX'), session }],
+    }))
+    checker.onCall?.({ session: 1, call: { kind: 'link', secret: 's', route: 1 } })
+    checker.onCall?.({ session: 2, call: { kind: 'attach', secret: 's', route: 2 } })
+    expect(() => checker.onTables?.({ tables })).toThrow(/lock 7/)
+    checker.onCall?.({ session: 2, call: { kind: 'confirm', entries: 1 } })
+    expect(() => checker.onTables?.({ tables })).not.toThrow()
+  })
 })
 
 describe('fair-order', () => {

@@ -119,6 +119,12 @@ export const timeoutRaces: readonly Schedule[] = [
     changeTiming(world, random, { ...timing, sessionTimeoutMs: random.pick([0, timeoutMs / 4]) })
     at(random.pick([1, 3]), () => random.pick([[a], world.nodes]).forEach(restart))
   }),
+  // The lease that the holder keeps outlasts any that `b` may still grant (C2).
+  registered('move-after-lowering', ({ b, world, random, at, silence }, holder) => {
+    changeTiming(world, random, { ...world.options.timing, sessionTimeoutMs: 0 })
+    at(0.5, () => holder.moveTo(b))
+    at(1, () => silence(holder, b))
+  }),
   registered('revoked-in-silence', (stage, holder) => {
     stage.silence(holder)
     for (let count = 0; count < 6; count += 1) revokeOne(stage, false)

@@ -73,7 +73,7 @@ test.each(USES)('%s sends the token only to HOLDFAST_ADDRESS', { tags: 'slow' },
   await use(address)
   expect(heard.join()).not.toContain(token)
   // A balancer that picks a node for each connection gives both requests to the same one.
-  // A program may exit between the two requests of its standby connection.
+  // A program may exit between the two requests of a further connection.
   const upgraded = heard.filter((text) => /Upgrade/i.test(text))
   expect(upgraded).not.toEqual([])
   for (const text of upgraded) expect(text).toMatch(/authorization: Holdfast\r\n.*Upgrade/is)

@@ -145,8 +145,6 @@ test('locks survive when two of five nodes are killed at once', async () => {
   await using program = await cluster.connect()
   await using rival = await cluster.connect(4)
   const expectKept = await holdAgainst(program, rival)
-  // The spare connection is open after this, and leads to the second node.
-  await delay(2_000)
   await Promise.all([cluster.endNode('n1', 'SIGKILL'), cluster.endNode('n2', 'SIGKILL')])
   await cluster.gathered(['n3', 'n4', 'n5'])
   await expectKept()

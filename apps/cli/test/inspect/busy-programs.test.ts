@@ -1,5 +1,5 @@
 // @module-tag extended
-/** The commands and the log treat a program with branches as one. */
+/** The commands and the log treat a program with links as one. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect, handOver } from '@holdfast/client'
 import { runOnce } from '@holdfast/client/recipes'
@@ -40,7 +40,7 @@ afterEach(() => void vi.restoreAllMocks())
 
 let last = 0
 
-/** A program with its first session at n1. `holdAt` takes a new lock at that node. */
+/** A program with its home at n1. `holdAt` takes a new lock at that node. */
 async function busyProgram(name: string, options = {}) {
   const cluster = await connect(nodes[0].address, { token, name, ...options })
   onTestFinished(() => cluster.close())
@@ -59,7 +59,7 @@ async function busyProgram(name: string, options = {}) {
 
 /** From now on no program hears that an operator takes its locks. */
 function deafen(): void {
-  const first = { connection: 1, outliveMs: 0, mayBreak: true }
+  const first = 1
   const sessions = Object.getPrototypeOf(createRoutedSession({ limits: clientLimits(), first }))
   const { handle } = sessions
   vi.spyOn(sessions, 'handle').mockImplementation(function (input, now) {
@@ -68,12 +68,12 @@ function deafen(): void {
   })
 }
 
-test('`why` knows that the holder of a branch is connected', async () => {
+test('`why` knows that the holder on a link is connected', async () => {
   const { name } = await (await busyProgram('one')).holdAt('n3')
   expect((await holdfast('why', name)).stdout).toMatch(/waits for no lock/)
 })
 
-test('`why` and `status` find a circle over several branches', async () => {
+test('`why` and `status` find a circle over several links', async () => {
   const [one, other] = [await busyProgram('one'), await busyProgram('other')]
   const [x, y] = [await one.holdAt('n2'), await other.holdAt('n3')]
   await Promise.all([x.unlock(), y.unlock()])
@@ -84,7 +84,7 @@ test('`why` and `status` find a circle over several branches', async () => {
   expect(status.stdout + status.stderr).toMatch(/wait for each other in a cycle/)
 })
 
-test('`release` does not end a silent program that has locks in another branch', async () => {
+test('`release` does not end a silent program that has locks on another link', async () => {
   const { holdAt } = await busyProgram('silent')
   await using operator = await nodes[0].connect()
   const [taken, other] = [await holdAt('n2'), await holdAt('n3')]
@@ -97,7 +97,7 @@ test('`release` does not end a silent program that has locks in another branch',
   expect((await releasing).stderr).toContain(`also holds or wants default/${other.name}`)
 })
 
-test.each(['its id', 'a branch'])('`end-session` by %s waits for all branches', async (how) => {
+test.each(['its id', 'a link'])('`end-session` by %s waits for all links', async (how) => {
   const { cluster, holdAt } = await busyProgram(how, { sessionTimeoutMs: 6_000 })
   const [near, far] = [await holdAt('n2'), await holdAt('n3')]
   const { id } = (await Array.fromAsync(cluster.sessions())).find((one) => one.program.name === how)
@@ -108,13 +108,13 @@ test.each(['its id', 'a branch'])('`end-session` by %s waits for all branches', 
   expect([code, stderr]).toEqual([0, expect.stringMatching(`which loses .*${near.name}`)])
 })
 
-test('the log has one id for a program, and marks its branches', async () => {
+test('the log has one session for a program, and none for its links', async () => {
   const { cluster } = await busyProgram('logged')
   const { id } = (await Array.fromAsync(cluster.sessions())).find(({ branches }) => branches)
   const opened = events.filter(
-    (one) => one.kind === 'session-opened' && one.id && one.client.startsWith('logged'),
+    (one) => one.kind === 'session-opened' && one.client.startsWith('logged'),
   )
-  expect(opened).toMatchObject([{ id }, { id, isBranch: true }, { id, isBranch: true }])
+  expect(opened).toMatchObject([{ id }])
 })
 
 test('`why` tells the reservation of a ticket from that of a marker', async () => {

@@ -106,7 +106,7 @@ test('a client finds the other nodes of a store, and keeps its lock when its own
 
 test('a busy client sends its calls to each node, with the tokens that they have published', async () => {
   const { start, open } = site()
-  const store = sqlite(join(folder, 'branches.db'))
+  const store = sqlite(join(folder, 'links.db'))
   const options = { store, clientToken: undefined }
   const nodes = [await start({ name: 'n1', ...options }), await start({ name: 'n2', ...options })]
   await expect.poll(() => sizeOf(nodes[0])).toBe(2)

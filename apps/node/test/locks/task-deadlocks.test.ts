@@ -53,13 +53,12 @@ test('a cycle over three nodes has one victim, also with a thread and with trace
   expect(await cross(programs)).toEqual(ONE_VICTIM)
 })
 
-test('a task may hold on one branch, and wait on another', async () => {
+test('a task may hold on one link, and wait on another', async () => {
   const busy = await connectTo(nodes[0].address, ON)
   const warm = () => pairs(busy, namesOf(`warm-${nextRound()}`))
   await expect.poll(warm).toEqual(['n1', 'n2', 'n3'])
   const nameAt: Record<string, string> = {}
-  for (const name of namesOf('branch'))
-    nameAt[await busy.lockspace('s').request(name, nodeOf)] = name
+  for (const name of namesOf('link')) nameAt[await busy.lockspace('s').request(name, nodeOf)] = name
   const [error, ...others] = await cross([busy, busy], [nameAt.n2, nameAt.n3])
   expect([new Set(error.cycle.match(/task n\d/g)).size, others]).toEqual([2, []])
 })
@@ -92,7 +91,7 @@ test('embed takes the option', async () => {
   expect(await cross([cluster, cluster])).toEqual(ONE_VICTIM)
 })
 
-test('a cycle may span a session that a drain has retired, and its successor', async () => {
+test('a cycle may span locks from before and after a drain of an embedded node', async () => {
   const store = sqlite(join(await folderOfTest(), 'holdfast.db'))
   await using cluster = await embed({ ...common, ...ON, store })
   await using operator = await embed({ ...common, store })
@@ -108,11 +107,11 @@ test('a cycle may span a session that a drain has retired, and its successor', a
   const first = nest('a', 'b', old.resolve)
   await old.promise
   const { node } = cluster
-  const retired = new Promise((resolve) => cluster.onLeaving(resolve))
-  await Promise.all([operator.order(`drain ${node}`), retired])
+  const leaving = new Promise((resolve) => cluster.onLeaving(resolve))
+  await Promise.all([operator.order(`drain ${node}`), leaving])
   await operator.order(`resume ${node}`)
   const second = nest('b', 'a', next.resolve)
-  expect((await next.promise) === (await old.promise)).toBe(false)
+  expect((await next.promise) === (await old.promise)).toBe(true)
   both.resolve()
   const ends = await Promise.allSettled([first, second])
   expect(ends.flatMap((end) => end.reason ?? [])).toEqual(ONE_VICTIM)

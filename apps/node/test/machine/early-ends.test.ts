@@ -17,7 +17,7 @@ function saved(forMs = 3_600_000) {
   cluster.call('n1', giver, { ...reserve, id: 'r.ticket', held: 1, forMs, isMarker: false })
   cluster.call('n1', giver, { ...reserve, id: 'r.marker', held: 2, forMs: 1e7, isMarker: true })
   cluster.call('n1', giver, { kind: 'close' })
-  const holder = new Program(cluster, ['n1'], 10_000)
+  const holder = new Program(cluster, ['n1'])
   holder.take(1, 'estate', { persistent: true })
   cluster.give('n1', { kind: 'leave', timeOfDay: 0 })
   cluster.untilStopped('n1')

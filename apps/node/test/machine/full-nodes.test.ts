@@ -72,7 +72,6 @@ const FILLINGS = {
 describe.each(Object.entries(FILLINGS))('on nodes that are full of %s', (_, { limits, fill }) => {
   test.each(['crash', 'leave'])('locks and requests fail over after a %s', (how) => {
     const cluster = clusterWith(limits)
-    // So far it knows no other node, and gets no standby connection.
     const [program, rival] = [new Program(cluster, ['n1']), new Program(cluster, ['n3'])]
     expect(program.await(program.call({ kind: 'open-space', space: 'own' }))?.kind).toBe('space')
     repeat(30, (lock) => program.take(lock, `own-${lock}`))

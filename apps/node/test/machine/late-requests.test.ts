@@ -9,8 +9,8 @@ const LOCKS = [1, 2, 3, 4, 5, 6, 7, 8]
 /** The program requests at n2, whose link to n3 stalls, and then fails over to n1. */
 function failOver(terms: object) {
   const cluster = new MachineCluster().ready()
-  const program = new Program(cluster, ['n2', 'n1'], 10_000)
-  const atMaster = new Program(cluster, ['n3'], 10_000)
+  const program = new Program(cluster, ['n2', 'n1'])
+  const atMaster = new Program(cluster, ['n3'])
   cluster.run(100)
   for (const lock of LOCKS) atMaster.take(lock, `name ${lock}`, { mode: 'NL' })
   cluster.stalled.add('n2>n3')

@@ -41,7 +41,7 @@ function readsInRollingRestart(seed, way) {
   const random = createRandom(`values ${seed}`)
   const cluster = new MachineCluster().ready()
   const world = { locks: 0, counts: new Map(), reads: [] }
-  const programs = NODES.map((node) => new Program(cluster, [node, ...NODES], 10_000))
+  const programs = NODES.map((node) => new Program(cluster, [node, ...NODES]))
   for (const name of NAMES) programs[0].take(++world.locks, name, { mode: 'NL', useValue: true })
   const jobs = NAMES.flatMap((name) =>
     [...new Set([random.pick(programs), random.pick(programs)])].map((program) => {

@@ -13,8 +13,8 @@ test.each([
   'an unlock with %o right behind a request for PR is %s, also when its answer is lost',
   (terms, outcome) => {
     const cluster = new MachineCluster().ready()
-    const program = new Program(cluster, ['n1', 'n2'], 10_000)
-    const rival = new Program(cluster, ['n3'], 10_000)
+    const program = new Program(cluster, ['n1', 'n2'])
+    const rival = new Program(cluster, ['n3'])
     rival.take(1, 'job', { mode: 'NL' })
     program.take(1, 'other')
     program.isFrozen = true
@@ -32,7 +32,7 @@ test.each([
 
 test('a value that was not written is reported so after a move, too', () => {
   const cluster = new MachineCluster().ready()
-  const program = new Program(cluster, ['n1', 'n2'], 10_000)
+  const program = new Program(cluster, ['n1', 'n2'])
   program.take(1, 'job')
   program.take(2, 'child', { parent: 1 })
   program.breaksAt = (call) => call.kind === 'unlock' && call.lock === 2 && program.at.node === 'n1'
@@ -43,7 +43,7 @@ test('a value that was not written is reported so after a move, too', () => {
 
 test('a forced unlock that only joins another one is refused when it has a value', () => {
   const cluster = new MachineCluster().ready()
-  const program = new Program(cluster, ['n1', 'n2'], 10_000)
+  const program = new Program(cluster, ['n1', 'n2'])
   program.take(1, 'job')
   program.call({ kind: 'unlock', lock: 1 })
   const writing = program.call({ kind: 'unlock', lock: 1, force: true, value })
@@ -56,7 +56,7 @@ test('leaving one lockspace does not make unlocks wait for the recovery of a nam
     ...named('of n3'),
     mode: 'NL',
   })
-  const program = new Program(cluster, ['n1', 'n2'], 10_000)
+  const program = new Program(cluster, ['n1', 'n2'])
   program.take(1, 'of n3', { mode: 'PR' })
   program.take(2, 'job')
   cluster.crash('n3')

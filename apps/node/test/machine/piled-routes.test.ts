@@ -7,7 +7,7 @@ import { Program } from './program.ts'
 /** The nodes are 25 ms apart, and each connection of the program breaks in its replay. */
 function troubled() {
   const cluster = new MachineCluster().ready()
-  const program = new Program(cluster, ['n1', 'n2'], 10_000)
+  const program = new Program(cluster, ['n1', 'n2'])
   program.take(1, 'job')
   cluster.take('n3', cluster.session('n3'), 1, 'of n3')
   cluster.latencyMs = 25

@@ -22,20 +22,18 @@ export class Program {
   trustedUntil = 0
   readonly #cluster: MachineCluster
   readonly #machine
-  readonly #outliveMs: number
   readonly #first: number
   readonly #lines = new Map<number, { readonly start; read: number }>()
   #pingedAt = 0
   #dials = 0
   #call = 0
 
-  constructor(cluster: MachineCluster, nodes: readonly string[], outliveMs = 0) {
+  constructor(cluster: MachineCluster, nodes: readonly string[]) {
     this.#cluster = cluster
     this.nodes = nodes
-    this.#outliveMs = outliveMs
     const first = this.#open(nodes[0] ?? '')
-    this.#first = first.connection
-    const secret = String(first.connection).repeat(32).slice(0, 32)
+    this.#first = first
+    const secret = String(first).repeat(32).slice(0, 32)
     this.#machine = createLastingSession({ secret, limits: CLIENT_LIMITS, first })
     this.call({ kind: 'ping', sent: 0 })
     this.#step()
@@ -79,7 +77,7 @@ export class Program {
   cut(): void {
     for (const connection of [...this.#lines.keys()]) {
       this.#hangUp(connection)
-      this.#put({ kind: 'disconnected', connection, reason: 'cut', isOwn: false })
+      this.#put({ kind: 'disconnected', connection, reason: 'cut' })
     }
   }
 
@@ -100,7 +98,7 @@ export class Program {
       return
     }
     this.#hangUp(connection)
-    const end = { kind: 'disconnected', connection, reason: 'cut', isOwn: false } as const
+    const end = { kind: 'disconnected', connection, reason: 'cut' } as const
     this.#cluster.later(STEP_MS, () => this.#put(end))
   }
 
@@ -108,7 +106,7 @@ export class Program {
     const connection = this.#cluster.session(node)
     this.at = { node, session: connection }
     this.#lines.set(connection, { start: this.#cluster.nodes.get(node), read: 0 })
-    return { connection, outliveMs: this.#outliveMs, mayBreak: this.#outliveMs > 0 }
+    return connection
   }
 
   #step(): void {
@@ -120,7 +118,7 @@ export class Program {
       while (line.read < heard.length)
         this.#put({ kind: 'event', connection, event: withVersion(heard[line.read++]) })
       if (isRunning(line.start) || !this.#lines.delete(connection)) continue
-      this.#put({ kind: 'disconnected', connection, reason: 'the node is gone', isOwn: false })
+      this.#put({ kind: 'disconnected', connection, reason: 'the node is gone' })
     }
     this.#put({ kind: 'tick' })
     if (this.#cluster.now < this.#pingedAt + PING_MS) return
@@ -152,7 +150,9 @@ export class Program {
     const node = this.nodes[this.#dials % this.nodes.length] ?? ''
     const isThere = !this.isFrozen && isRunning(this.#cluster.nodes.get(node))
     this.#put(
-      isThere ? { kind: 'dialed', ...this.#open(node) } : { kind: 'not-dialed', goesOn: false },
+      isThere
+        ? { kind: 'dialed', connection: this.#open(node) }
+        : { kind: 'not-dialed', goesOn: false },
     )
   }
 
@@ -169,7 +169,7 @@ export class Program {
 
 /** As the codec of a real connection does. */
 function withVersion(event) {
-  return event.kind === 'pong' ? { ...event, version: 7 } : event
+  return event.kind === 'pong' ? { ...event, version: 9 } : event
 }
 
 function isRunning(start): boolean {

@@ -12,12 +12,12 @@ const bytes = Uint8Array.of(7)
 const conversion = { kind: 'convert', lock: 1, noQueue: false, queueFair: false, useValue: true }
 
 /** A program has written a value, and holds the lock in PR. */
-function held(options: StartOptions = {}, outliveMs = 0, sessionTimeoutMs = 0) {
+function held(options: StartOptions = {}, sessionTimeoutMs = 0) {
   const timing = { ...TIMING_DEFAULT, ...(sessionTimeoutMs > 0 && { sessionTimeoutMs }) }
   const cluster = new MachineCluster(['n1'], {}, { timing })
   cluster.start('n1', options)
   cluster.ready()
-  const holder = new Program(cluster, ['n1'], outliveMs)
+  const holder = new Program(cluster, ['n1'])
   holder.take(1, 'job', { useValue: true })
   holder.await(holder.call({ ...conversion, mode: 'PR', value: bytes }))
   return { cluster, holder }
@@ -58,7 +58,7 @@ function look(cluster: MachineCluster, mode: string) {
   return answer
 }
 
-const withTimeout = () => held({}, 10_000, 10_000)
+const withTimeout = () => held({}, 10_000)
 
 /** The kind of the answer that a client of 0.5.0 gets to its call `save`. */
 const save = (program: Program) => program.await(program.call({ kind: 'save' }))?.kind
@@ -79,7 +79,7 @@ function leaveOrphans(cluster: MachineCluster, count: number): number {
 
 // --- a graceful shutdown -----------------------------------------------------------------------------------
 
-test('the next start opens as soon as the program is back with its lock and value, and forgets the list', () => {
+test('the next start opens as soon as the program is back with its lock and value, and forgets the list when the promise is over', () => {
   const { cluster, holder } = held()
   stop(cluster)
   const startedAt = cluster.now
@@ -87,8 +87,25 @@ test('the next start opens as soon as the program is back with its lock and valu
   expect(look(cluster, 'PR')).toMatchObject({ value: { bytes, valid: true } })
   expect(cluster.now - startedAt).toBeLessThan(1_000)
   expect([look(cluster, 'EX')?.outcome, holder.moves]).toEqual(['denied', 1])
+  cluster.run(10_000)
   expect(hasSaved(cluster)).toBe(false)
 })
+
+test.each(['node crashes', 'program hangs'])(
+  'a program that is back still relies on the promise of the last start when the %s',
+  (fate) => {
+    const { cluster, holder } = held()
+    stop(cluster)
+    const startedAt = cluster.now
+    startAgain(cluster)
+    expect(cluster.runUntil(() => holder.moves === 1)).toBeLessThan(1_000)
+    holder.isFrozen = true
+    if (fate === 'node crashes') startAgain(cluster)
+    cluster.runUntil(() => hasRecovered(cluster))
+    new Program(cluster, ['n1']).take(1, 'job')
+    expect(cluster.now - startedAt).toBeGreaterThan(9_000)
+  },
+)
 
 test('K1: the promise comes only when the disk has the list, and no call is carried out meanwhile', () => {
   const { cluster, holder } = held()
@@ -122,7 +139,7 @@ test('K1: a write that fails, and a node that leaves for good, promise nothing',
 test.each(['stays', 'breaks while the disk writes'])(
   'K2: the node stays for the part of its last promise that the next start does not cover, when the connection %s',
   (fate) => {
-    const { cluster, holder } = held({ limits: { restartMs: 100 } }, 10_000)
+    const { cluster, holder } = held({ limits: { restartMs: 100 } })
     const { session } = holder.at
     beginToSave(cluster)
     holder.isFrozen = true
@@ -195,7 +212,7 @@ test('K6: orphans come back however late the next start is, but not after a star
 test.each(['before', 'after'])(
   'a persistent lock becomes an orphan when its program dies %s the save',
   (when) => {
-    const { cluster, holder } = held({}, 10_000)
+    const { cluster, holder } = held()
     const { token } = holder.take(2, 'estate', { persistent: true })
     if (when === 'after') stop(cluster)
     holder.isFrozen = true
@@ -214,7 +231,7 @@ test.each(['before', 'after'])(
 )
 
 test('a persistent lock becomes an orphan when its program closes before its replay', () => {
-  const { cluster, holder } = held({}, 10_000)
+  const { cluster, holder } = held()
   holder.take(2, 'estate', { persistent: true })
   stop(cluster)
   let isConfirming = false
@@ -234,7 +251,7 @@ function upgraded(prepare: (cluster: MachineCluster) => void = () => undefined) 
   const cluster = new MachineCluster(['n1'], {}, { protocols: { oldest: 2, newest: 3 } })
   cluster.start('n1')
   cluster.ready()
-  const holder = new Program(cluster, ['n1'], 10_000)
+  const holder = new Program(cluster, ['n1'])
   holder.take(1, 'estate', { persistent: true })
   prepare(cluster)
   stop(cluster)
@@ -302,7 +319,7 @@ test('a program that comes back leaves no orphan, also when the node waits in va
 })
 
 test('a start that has to leave at once still takes back the sessions that it waits for', () => {
-  const { cluster, holder } = held({}, 10_000)
+  const { cluster, holder } = held()
   stop(cluster)
   holder.isFrozen = true
   startAgain(cluster)

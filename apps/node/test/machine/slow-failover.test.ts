@@ -7,7 +7,7 @@ const LEAVE = { kind: 'leave', withinMs: 20_000 } as const
 
 /** The holder on n1 reaches no other node. */
 function held(cluster = new MachineCluster()) {
-  const holder = new Program(cluster.ready(), ['n1'], 10_000)
+  const holder = new Program(cluster.ready(), ['n1'])
   holder.take(1, 'job')
   holder.nodes = ['stale']
   return { cluster, holder }

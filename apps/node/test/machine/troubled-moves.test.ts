@@ -38,7 +38,7 @@ describe('the names of a dead node come back', () => {
 
   test('after a program has closed during the round of its move', () => {
     const cluster = new MachineCluster().ready()
-    const program = new Program(cluster, ['n1', 'n2'], 10_000)
+    const program = new Program(cluster, ['n1', 'n2'])
     for (let lock = 1; lock < 2_000; lock += 1) program.request(lock, `name ${lock}`)
     program.take(2_000, 'last')
     cluster.run(500)
@@ -54,7 +54,7 @@ describe('the names of a dead node come back', () => {
 
   test('when each connection of a program breaks in its replay, and that program loses its locks', () => {
     const cluster = new MachineCluster().ready()
-    const program = new Program(cluster, ['n1', 'n2'], 10_000)
+    const program = new Program(cluster, ['n1', 'n2'])
     program.take(1, 'job')
     program.breaksAt = ({ kind }) => kind === 'reclaim'
     program.cut()
@@ -81,7 +81,7 @@ describe('the names of a dead node come back', () => {
 
 test('a session that moves often, and finishes each move, keeps its locks', () => {
   const cluster = new MachineCluster().ready()
-  const program = new Program(cluster, ['n1', 'n2'], 10_000)
+  const program = new Program(cluster, ['n1', 'n2'])
   program.take(1, 'job')
   for (let move = 0; move < 70; move += 1) {
     program.cut()
@@ -104,7 +104,7 @@ describe('calls that overlap, and whose answers are lost with the connection', (
   /** The program has lock 1 in PR, and n1 masters the name. */
   function reader() {
     const cluster = new MachineCluster().ready()
-    const program = new Program(cluster, ['n1', 'n2'], 10_000)
+    const program = new Program(cluster, ['n1', 'n2'])
     program.take(1, 'job', { mode: 'PR', useValue: true })
     const rival = new Program(cluster, ['n3'])
     const outcomes = (calls: readonly number[]) => calls.map((call) => program.await(call)?.outcome)

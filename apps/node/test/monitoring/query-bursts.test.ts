@@ -1,6 +1,8 @@
 // @module-tag extended
 /** Queries give complete answers under load. */
 import { expect, test } from 'vitest'
+// @boundaries-ignore An embedded program has no links, and so makes no flush of its own.
+import { Flushes } from '../../../../packages/session/src/links/flushes.ts'
 import { namesOf } from '../support/busy-programs.ts'
 import { MemoryNodes, patient } from '../support/memory-nodes.ts'
 
@@ -28,9 +30,14 @@ test('flushes wait for a slow master, however many they are', async () => {
   await Promise.all(names.map((name) => near.lockspace('s').acquire(name, { mode: 'NL' })))
   const locks = await Promise.all(names.map((name) => far.lockspace('s').acquire(name)))
   memory.slowDown('n1', 100)
+  const { home } = locks[0].handle
+  const flushes = new Flushes((_, filter, onAnswer, now) => {
+    const query = { kind: 'query', what: 'locks', scope: 'cluster', limit: 1, filter }
+    void home.ask(query).then((answer) => onAnswer(answer, now))
+  })
   const readers = locks.map(async (lock) => {
     await lock.convert('PR')
-    await new Promise((resolve) => lock.handle.home.flush(lock.handle.resource, resolve))
+    await new Promise((resolve) => flushes.add(home, lock.handle.resource, resolve, 0))
     return await near.lockspace('s').tryAcquire(lock.name, { mode: 'PR' })
   })
   expect((await Promise.all(readers)).filter(Boolean).length).toBe(200)

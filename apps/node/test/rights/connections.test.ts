@@ -16,6 +16,14 @@ const ticket = (secret) => ({
 const attach = (secret) => ({ kind: 'attach', call: 0, secret, route: 2, locks: 0, outliveMs: 0 })
 const spare = { kind: 'spare', call: 0 }
 
+/** A link to the only member, which is also its home. */
+async function linkTo({ address }) {
+  const { channel } = await connectRaw(address, tokenOf('ops'))
+  const { incarnation } = channel.remote
+  channel.close('done')
+  return { kind: 'link', call: 0, secret: SECRET, route: 1, home: incarnation, host: incarnation }
+}
+
 /** A connection that says this, and the node's answer to its ping. */
 async function dial({ address }, call) {
   const client = await connectRaw(address, tokenOf('billing'))
@@ -23,20 +31,21 @@ async function dial({ address }, call) {
   return { ...client, answer: await client.until('pong', 'closed') }
 }
 
-test.for([spare, ticket(`b1_${SECRET}`), attach(SECRET)])(
-  'a connection with %o leaves the quota of sessions free',
-  async (call) => {
-    const { node, as } = await startTeams([single])
+test.for(['spare', 'link', 'attach'])(
+  'a connection with `%s` leaves the quota of sessions free',
+  async (kind) => {
+    const { node, as } = await startTeams([single, ops])
+    const call = { spare, link: await linkTo(node), attach: attach(SECRET) }[kind]
     await expect.poll(async () => (await dial(node, call)).answer.kind).toBe('pong')
     expect(await Array.fromAsync((await as('billing')).sessions())).toHaveLength(1)
     await expect(as('billing')).rejects.toThrow('quota of sessions')
   },
 )
 
-test('at its quota a user may still open a spare and a branch, and connect its session again', async () => {
-  const { node } = await startTeams([single])
+test('at its quota a user may still open a spare and a link, and connect its session again', async () => {
+  const { node } = await startTeams([single, ops])
   await dial(node, ticket(SECRET))
-  for (const call of [spare, ticket(`b1_${SECRET}`), attach(SECRET)])
+  for (const call of [spare, await linkTo(node), attach(SECRET)])
     await expect.poll(async () => (await dial(node, call)).answer.kind).toBe('pong')
   const other = await dial(node, spare)
   other.say(attach('the0secret0of0another'))

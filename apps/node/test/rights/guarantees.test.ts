@@ -44,7 +44,7 @@ test('the tickets and markers of each user survive their node', async () => {
   }
 })
 
-test('a busy program of a limited user gets branches', async () => {
+test('a busy program of a limited user gets links', async () => {
   const space = (await (await start('wan')).as('billing')).lockspace('billing')
   const burst = async () => {
     const sessions = new Set<string>()

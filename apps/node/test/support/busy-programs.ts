@@ -1,4 +1,6 @@
-/** Three nodes, and programs that lock so much that they have branches. */
+/** Three nodes, and programs that lock so much that they have links. */
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import type { Socket } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Cluster, connect } from '@holdfast/client'
 import { afterEach, beforeEach, expect, onTestFinished, vi } from 'vitest'
@@ -54,6 +56,18 @@ export async function connectTo(at: number | string, options = {}): Promise<Clus
   const cluster = await connect(nodes[at]?.address ?? at, { token, name: 'busy', ...options })
   onTestFinished(() => cluster.close())
   return cluster
+}
+
+/** Returns the open sockets to a node, of those that this thread dials from now on. */
+export function watchSockets(): (at: number) => Socket[] {
+  const sockets: Socket[] = []
+  const onSocket = ({ socket }) => void sockets.push(socket)
+  subscribe('net.client.socket', onSocket)
+  onTestFinished(() => void unsubscribe('net.client.socket', onSocket))
+  return (at) => {
+    const port = Number(new URL(nodes[at].address).port)
+    return sockets.filter(({ destroyed, remotePort }) => !destroyed && remotePort === port)
+  }
 }
 
 let rounds = 0

@@ -29,7 +29,7 @@ export async function connectRaw(address: string, token: string) {
     heard,
     closed,
     say(...calls) {
-      const named = calls.map((call) => (call.kind === 'ping' ? { version: 7, ...call } : call))
+      const named = calls.map((call) => (call.kind === 'ping' ? { version: 9, ...call } : call))
       for (const frame of writer.encode(named)) channel.send(frame)
     },
     /** Resolves with the first event of one of these kinds. */

@@ -197,7 +197,7 @@ describe('in a cluster', () => {
 describe('with a lease that a test can wait out', () => {
   useNodes({ ...patient, timing: { ...patient.timing, promiseMs: 20_000 } })
 
-  test("a branch's node, which is also the master, dies during the hand-over", async () => {
+  test("a link's node, which is also the master, dies during the hand-over", async () => {
     const lock = (await holdAll(await warm(), namesOf('a'))).find((one) => nodeOf(one) === 'n3')
     atCall(
       ({ kind }) => kind === 'reserve',

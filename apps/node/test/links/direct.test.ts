@@ -154,13 +154,12 @@ test('two waits for a name lead a quiet program to its master', async () => {
   const rival = await warm()
   let held = (await holdAll(rival, namesOf('wanted'))).find((lock) => nodeOf(lock) === 'n3')
   const space = (await connectTo(0)).lockspace('s')
-  const { host } = (await space.acquire('own')).handle.home
+  const { links } = (await space.acquire('own')).handle.home.machine.failover
   const used: string[] = []
   for (let wait = 1; wait <= 4; wait += 1) {
     const waiting = space.acquire(held.name)
     await new Promise((resolve) => held.onBlocking(resolve))
-    if (wait === 3)
-      await expect.poll(() => host.sessions[1]?.machine.failover.next.hasSpare).toBe(true)
+    if (wait === 3) await expect.poll(() => links.recorded[0]?.isServing).toBe(true)
     await held.unlock()
     used.push(nodeOf(await waiting))
     await (await waiting).unlock()
@@ -184,14 +183,14 @@ test('a quiet program, one with direct: false, and one behind a proxy keep one c
   expect(await pairs(proxied, namesOf('proxied', 500))).toEqual(['n1'])
 })
 
-test('locks of an owner, persistent ones and those of an open lockspace stay on the first connection', async () => {
+test('locks of an owner, persistent ones and those of an open lockspace stay at the home', async () => {
   const cluster = await warm()
   expect(await pairs(cluster, namesOf('a'), { owner: 'me' })).toEqual(['n1'])
   expect(await pairs(cluster, namesOf('b'), { persistent: true })).toEqual(['n1'])
   const earlier = await holdAll(cluster, namesOf('c'))
   const space = await cluster.openLockspace('s')
   expect(await pairs(cluster, namesOf('d'))).toEqual(['n1'])
-  await Promise.all(earlier.filter((lock) => nodeOf(lock) === 'n1').map((lock) => lock.unlock()))
+  expect(new Set(earlier.map(nodeOf))).toEqual(new Set(['n1']))
   await expect(space.leave()).rejects.toThrow('in this lockspace')
   await space.leave({ force: 'discard' })
   expect(earlier.filter(({ held }) => held)).toEqual([])
@@ -225,18 +224,22 @@ test('operators see one program with one id, and all its locks', async () => {
   expect(locks.map(({ sessionId }) => sessionId)).toEqual(Array(30).fill(id))
 })
 
-test.each(['its id', 'its first connection', 'a branch'])(
+test.each(['its id', 'its home', 'a link'])(
   'an operator revokes one lock, and then the program by %s',
   async (how) => {
     const [cluster, operator] = [await warm(), await connectTo(1, { name: 'operator' })]
     const ends: string[] = []
     cluster.onClosed(({ reason }) => ends.push(reason))
     const locks = await holdAll(cluster, namesOf('taken'))
+    // A revoked lock is freed when the work under it has ended.
+    for (const lock of locks) lock.signal.addEventListener('abort', () => lock.release())
     const far = locks.find((lock) => nodeOf(lock) === 'n3')
+    const link = far.handle.session
     const { id, session } = (await allOf(operator.sessions())).find(({ node }) => node === 'n1')
     await operator.revoke(`${id}#${far.handle.number}`)
     await expect.poll(() => locks.filter(({ held }) => !held)).toEqual([far])
-    const targets = { 'its id': id, 'a branch': far.handle.session }
+    await operator.lockspace('s').request(far.name, String)
+    const targets = { 'its id': id, 'a link': link }
     await operator.revoke(targets[how] ?? `n1/${session}`)
     await holdAll(operator, namesOf('taken'))
     expect([locks.filter(({ held }) => held), ends]).toEqual([[], ['revoked']])
@@ -260,7 +263,7 @@ test('a node joins and another is drained: the locks stay, and the program follo
   await holdAll(rival, namesOf('kept'))
 })
 
-test('the locks of a branch are listed with all others of the program', async () => {
+test('the locks of a link are listed with all others of the program', async () => {
   const cluster = await warm()
   const { handle } = (await holdAll(cluster, namesOf('all'))).find((lock) => nodeOf(lock) === 'n3')
   expect(await allOf(cluster.locks({ filter: { session: handle.session } }))).toHaveLength(30)
@@ -276,7 +279,7 @@ test('web locks name the session that operators see', async () => {
   }
 })
 
-test('a node of another cluster at the address of a dead member gets no branch', async () => {
+test('a node of another cluster at the address of a dead member gets no link', async () => {
   const cluster = await warm()
   const port = Number(new URL(nodes[2].address).port)
   await nodes[2].close()

@@ -1,7 +1,7 @@
 // @module-tag extended
-/** A busy program leaves a lockspace on all its connections, or on none. */
+/** A busy program leaves a lockspace with all its locks, or with none, wherever it has taken them. */
 import { LockLostError } from '@holdfast/client'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import {
   connectTo,
   holdAll,
@@ -25,7 +25,7 @@ test('a refused leave keeps the NL locks on all connections', { tags: 'slow' }, 
 })
 
 test.each(['kept', 'unlock', 'convert'])(
-  'so it does when a branch is giving up its last lock: %s',
+  'so it does when a link is giving up its last lock: %s',
   async (way) => {
     const cluster = await warm()
     const locks = await holdAll(cluster, namesOf('idle'))
@@ -49,15 +49,23 @@ async function withIdleLocks() {
   const cluster = await warm()
   const locks = await holdAll(cluster, namesOf('idle'))
   await Promise.all(locks.map((lock) => lock.convert('NL')))
-  const at = (node) => locks.find((lock) => nodeOf(lock) === node)
+  const takenAt = Map.groupBy(locks, nodeOf)
+  const at = (node) => takenAt.get(node)[0]
   return { cluster, locks, at, space: await cluster.openLockspace('s') }
 }
 
+test('opening a lockspace brings its locks to the home', async () => {
+  const { locks } = await withIdleLocks()
+  expect(locks.map((lock) => [nodeOf(lock), lock.held])).toEqual(Array(30).fill(['n1', true]))
+})
+
 test.each(['n1', 'n2', 'n3'])(
-  'a conversion on %s just before the leave refuses it, and all NL locks stay',
+  'a conversion of a lock from %s just before the leave refuses it, and all NL locks stay',
   async (node) => {
     const { locks, at, space } = await withIdleLocks()
     const converting = at(node).convert('EX')
+    // Only the home grants at once. Another master would still have the conversion when the leave comes.
+    if (node !== 'n1') await converting
     await expect(space.leave({ force: 'idle' })).rejects.toThrow('has 1 lock in this lockspace')
     await converting
     expect(locks.filter(({ held }) => !held)).toEqual([])
@@ -77,22 +85,14 @@ test('a refused leave keeps the lockspace open, and counts the locks of all conn
   await space.leave()
 })
 
-test('an idle leave ends the waiting calls of all connections, and no grant crosses it', async () => {
+test('an idle leave ends the waiting calls of all connections, and the values stay valid', async () => {
   const { locks, space } = await withIdleLocks()
   await using rival = await nodes[0].connect()
   const theirs = await holdAll(rival, namesOf('idle'))
   const ends = locks.map((lock) => lock.handle.convert('EX'))
   await Promise.all(locks.map(({ name }) => space.whoHas(name)))
-  // The rival unlocks at the instant of the verdict, within the node. So the grants meet the leave on its way.
-  const { calls } = locks[0].handle.home.machine.ledger
-  const verdict = vi.fn(() => theirs.map((lock) => lock.release()))
-  vi.spyOn(calls, 'each').mockImplementation(() => {
-    // The poll for task reports lists the calls, too.
-    if (new Error('who lists').stack.includes('leave-refusal')) verdict()
-    return calls.values()
-  })
   await space.leave({ force: 'idle' })
-  expect(verdict).toHaveBeenCalledOnce()
+  for (const lock of theirs) lock.release()
   expect(new Set((await Promise.all(ends)).map(({ outcome }) => outcome))).toEqual(
     new Set(['lost']),
   )
@@ -101,7 +101,7 @@ test('an idle leave ends the waiting calls of all connections, and no grant cros
     expect((await next.acquire(name, { useValue: true })).value).toMatchObject({ valid: true })
 })
 
-test('a request that waits in the client for another connection is discarded, too', async () => {
+test('a request behind a conversion is discarded, too', async () => {
   const { cluster, at, space } = await withIdleLocks()
   const lock = at('n2')
   void lock.handle.convert('CR')
@@ -126,7 +126,7 @@ test.each(['unused', 'idle'])(
   },
 )
 
-test('a leave also frees the locks of a session that could not move', async () => {
+test('a leave also frees the locks that an embedded program has kept through a drain', async () => {
   await using operator = await nodes[1].connect()
   await using embedded = await nodes[0].connect()
   const early = await embedded.lockspace('left').acquire('early', { mode: 'NL' })
@@ -134,7 +134,7 @@ test('a leave also frees the locks of a session that could not move', async () =
   await expect.poll(() => embedded.canGrant).toBe(false)
   await operator.order('resume n1')
   const late = await embedded.lockspace('left').acquire('late', { mode: 'NL' })
-  expect(late.handle.session).not.toBe(early.handle.session)
+  expect(late.handle.session).toBe(early.handle.session)
   await (await embedded.openLockspace('left')).leave({ force: 'idle' })
   expect([early, late].map(({ signal }) => signal.reason?.reason)).toEqual(
     Array(2).fill('lockspace-left'),

@@ -41,21 +41,21 @@ test.each([
   },
 )
 
-/** One root on the first connection and on a branch, in a lockspace whose waits nobody searches. */
-async function twinRoots(attributes = { deadlockMs: 0 }) {
+/** One root, both at the home and on a link. */
+async function twinRoots() {
   const cluster = await warm()
-  const { n2: onBranch } = await rootsOf(cluster)
-  await cluster.openLockspace('s', { attributes })
-  const onFirst = cluster.lockspace('s').enqueue({ name: onBranch.name, mode: 'CR' })
-  await onFirst.completion
-  return { cluster, onBranch, onFirst }
+  const { n2: onLink } = await rootsOf(cluster)
+  const atHome = cluster.lockspace('s').enqueue({ name: onLink.name, mode: 'CR' })
+  await atHome.completion
+  expect(nodeOf({ handle: atHome })).toBe('n1')
+  return { cluster, onLink, atHome }
 }
 
 const OWN = { outcome: 'deadlock', reason: expect.stringMatching(/its own lock \d+ holds in/) }
 
 test.each([
-  ['onFirst', 'onBranch'],
-  ['onBranch', 'onFirst'],
+  ['atHome', 'onLink'],
+  ['onLink', 'atHome'],
 ])('a call that would wait for its own lock %s ends at once %s', async (holder, asker) => {
   const { cluster, ...roots } = await twinRoots()
   const held = below(cluster, roots[holder], { mode: 'PR' })
@@ -80,9 +80,9 @@ test.each([
 ])(
   'beside a lock with %o, a call with %o ends %s on both connections',
   async (held, asked, end) => {
-    const { cluster, onFirst, onBranch } = await twinRoots()
-    expect((await below(cluster, onFirst, held).completion).outcome).toBe('granted')
-    for (const parent of [onFirst, onBranch]) {
+    const { cluster, atHome, onLink } = await twinRoots()
+    expect((await below(cluster, atHome, held).completion).outcome).toBe('granted')
+    for (const parent of [atHome, onLink]) {
       const lock = below(cluster, parent, { timeoutMs: 200, ...asked })
       expect((await lock.completion).outcome).toBe(end)
       await lock.unlock()
@@ -91,23 +91,23 @@ test.each([
 )
 
 test('a conversion is judged by what the calls just before it make of its lock', async () => {
-  const { cluster, onFirst, onBranch } = await twinRoots()
+  const { cluster, atHome, onLink } = await twinRoots()
   const [own, other] = [
     { start: 0n, end: 4n },
     { start: 5n, end: 9n },
   ]
-  await below(cluster, onFirst, { mode: 'PR', range: own }).completion
-  await below(cluster, onFirst, { mode: 'PR', range: other, alone: true }).completion
-  const lock = below(cluster, onBranch, { mode: 'NL', range: own })
+  await below(cluster, atHome, { mode: 'PR', range: own }).completion
+  await below(cluster, atHome, { mode: 'PR', range: other, alone: true }).completion
+  const lock = below(cluster, onLink, { mode: 'NL', range: own })
   expect(await lock.convert('EX', { timeoutMs: 200 })).toMatchObject(OWN)
   void lock.convert('PR', { range: other })
   expect(await lock.convert('EX', { timeoutMs: 200 })).toMatchObject({ outcome: 'timed-out' })
 })
 
 test('the search denies a call when its program gets the lock before it', async () => {
-  const { cluster, onFirst, onBranch } = await twinRoots({ deadlockMs: 1_000 })
-  const other = below(cluster, onFirst, { alone: true })
-  const [first, second] = [below(cluster, onFirst), below(cluster, onBranch)]
+  const { cluster, atHome, onLink } = await twinRoots()
+  const other = below(cluster, atHome, { alone: true })
+  const [first, second] = [below(cluster, atHome), below(cluster, onLink)]
   await other.unlock()
   expect([await first.completion, await second.completion]).toMatchObject([
     { outcome: 'granted' },
@@ -115,13 +115,13 @@ test('the search denies a call when its program gets the lock before it', async 
   ])
 })
 
-test('a long wait stays while the search knows branches, also at a node that offers no more', async () => {
+test('a long wait stays while the search knows links, also at a node that offers no more', async () => {
   const [cluster, rival] = [await warm(), await connectTo(1, { direct: false })]
   const own = await rootsOf(cluster)
   await below(cluster, own.n1).completion
   const root = await rival.lockspace('s').acquire(own.n2.name, { mode: 'CR' })
   await below(rival, root).completion
-  vi.spyOn(SessionManager.prototype, 'hasRoomForBranches', 'get').mockReturnValue(false)
+  vi.spyOn(SessionManager.prototype, 'hasRoomForLinks', 'get').mockReturnValue(false)
   const { completion } = below(cluster, own.n2, { timeoutMs: 12_000 })
   expect((await completion).outcome).toBe('timed-out')
 })

@@ -10,6 +10,7 @@ const joint = 'packages/lock-engine/src/deadlock/joint-parties.ts'
 const ofLinks: readonly Bug[] = [
   {
     name: 'link-unrecorded',
+    seed: 4,
     file: links,
     find: "link.phase = 'recording'\n    this.#outdateRecord()",
     replace: "link.phase = 'recording'\n    if (this.#record === 'current') this.#onRecorded()",
@@ -18,11 +19,11 @@ const ofLinks: readonly Bug[] = [
   },
   {
     name: 'record-erased-under-locks',
+    seed: 955000109,
     file: links,
     find: 'if (!this.#isInUse(link)) this.#close(link, now) // K2',
     replace: 'this.#close(link, now)',
     note: 'K2: a session closes a lost link that has locks, and the home erases its record',
-    schedule: 'link-node-fails',
   },
   {
     name: 'lost-link-ignored',
@@ -56,6 +57,7 @@ const ofLinks: readonly Bug[] = [
   },
   {
     name: 'home-ignores-lost-host',
+    seed: 4,
     file: 'apps/node/src/machine/routes/route-links.ts',
     find: 'this.#lose(route, now) // K5',
     replace: 'return',

@@ -13,7 +13,8 @@ const token = 'a-token-for-the-clients'
 const timing = {
   heartbeatMs: 1_000,
   suspectMs: 5_000,
-  promiseMs: 120_000,
+  // `end-session` waits out the lease of a deaf program.
+  promiseMs: 12_000,
   rho: 0.002,
   guardMs: 100,
   electionMs: 3_000,
@@ -41,8 +42,8 @@ afterEach(() => void vi.restoreAllMocks())
 let last = 0
 
 /** A program with its home at n1. `holdAt` takes a new lock at that node. */
-async function busyProgram(name: string, options = {}) {
-  const cluster = await connect(nodes[0].address, { token, name, ...options })
+async function busyProgram(name: string) {
+  const cluster = await connect(nodes[0].address, { token, name })
   onTestFinished(() => cluster.close())
   const space = cluster.lockspace('default')
   const holdAt = async (node: string) => {
@@ -98,7 +99,7 @@ test('`release` does not end a silent program that has locks on another link', a
 })
 
 test.each(['its id', 'a link'])('`end-session` by %s waits for all links', async (how) => {
-  const { cluster, holdAt } = await busyProgram(how, { sessionTimeoutMs: 6_000 })
+  const { cluster, holdAt } = await busyProgram(how)
   const [near, far] = [await holdAt('n2'), await holdAt('n3')]
   const { id } = (await Array.fromAsync(cluster.sessions())).find((one) => one.program.name === how)
   deafen()

@@ -75,7 +75,9 @@ export class LeaseExtensions {
   #keptMs({ awaitedLease }: Route, now: Instant): Millis {
     const { membership, awaitsSessions } = this.#context
     if (awaitedLease === undefined || !awaitsSessions()) return 0
-    return hasAlwaysBeenAlone(membership.view) ? Math.max(0, Math.ceil(awaitedLease.until - now)) : 0
+    return hasAlwaysBeenAlone(membership.view)
+      ? Math.max(0, Math.ceil(awaitedLease.until - now))
+      : 0
   }
 
   #hasEntry(route: Route, waitMs: Millis): boolean {

@@ -4,6 +4,9 @@
  */
 
 export { callFault } from './checks/check-call.ts'
+export { slackUntil } from './connection/session-lease.ts'
+export type { ConnectionInput, ConnectionOutput } from './connection/types.ts'
+export { KEEPALIVE_CALL } from './connection/types.ts'
 export type { PlainRequest, SessionPort, SessionPortEvents } from './contract/port.ts'
 export type {
   Answer,
@@ -12,11 +15,17 @@ export type {
   AskedOfLock,
   AskedOfNode,
   CompletionEvent,
+  LeaseNews,
   LockListener,
   Opened,
   RecoveryEvent,
-  LeaseNews,
 } from './contract/session-types.ts'
+export {
+  type KeepaliveInput,
+  type KeepaliveOutput,
+  KeepaliveSession,
+} from './failover/keepalive-session.ts'
+export type { RouteState, SharedMemory } from './failover/shared-session.ts'
 export { VERSION as WIRE_VERSION } from './frames/wire-version.ts'
 export { toEnd } from './ledger/completions.ts'
 export type { Lane, Noted, Pending } from './ledger/lanes.ts'
@@ -86,12 +95,3 @@ export {
   textOfOffer,
 } from './model/offer.ts'
 export { ProgramMachine, type ProgramOutput } from './program/program-machine.ts'
-export {
-  type KeepaliveInput,
-  type KeepaliveOutput,
-  KeepaliveSession,
-} from './failover/keepalive-session.ts'
-export { slackUntil } from './failover/session-lease.ts'
-export type { RouteState, SharedMemory } from './failover/shared-session.ts'
-export type { ConnectionInput, ConnectionOutput } from './failover/types.ts'
-export { KEEPALIVE_CALL } from './failover/types.ts'

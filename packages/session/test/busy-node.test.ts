@@ -1,6 +1,6 @@
 /** A node that is busy with a failover must not be taken for a hung one. */
 import { expect, test } from 'vitest'
-import { SessionLease } from '../src/failover/session-lease.ts'
+import { SessionLease } from '../src/connection/session-lease.ts'
 import { LastingBench } from './lasting-bench.ts'
 
 /** The node's lease ends at 3,000 in each pong. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ClockJumps } from '../src/failover/clock-jumps.ts'
+import { ClockJumps } from '../src/connection/clock-jumps.ts'
 import { type Bench, kinds, readyBench, worth } from './session-bench.ts'
 
 function holding(): Bench {

@@ -1,7 +1,8 @@
 /** Drives a `FailoverManager` without a session machine, so that a test makes each call and ping itself. */
-import { withoutNoted } from '../src/ledger/completions.ts'
+
+import { OWN_CALL } from '../src/connection/types.ts'
 import { FailoverManager } from '../src/failover/failover.ts'
-import { OWN_CALL } from '../src/failover/types.ts'
+import { withoutNoted } from '../src/ledger/completions.ts'
 
 export function createLastingSession(options) {
   return new FailoverDriver(options)

@@ -1,6 +1,6 @@
 /** The rules of `docs/failover.md` that the client keeps. */
 import { describe, expect, test } from 'vitest'
-import { SECOND_LOOK_MS } from '../src/failover/session-lease.ts'
+import { SECOND_LOOK_MS } from '../src/connection/session-lease.ts'
 import { AUTHORITY_MS, LastingBench } from './lasting-bench.ts'
 
 const LEAVING = { kind: 'leaving', forMs: 5_000 }
@@ -183,7 +183,9 @@ describe('C2: only the newest attach', () => {
     expect(session.take()).not.toContain('2 confirm')
     session.pass(100)
     session.pong(2, AUTHORITY_MS, { epoch: undefined, offeredMs: 9_000 })
-    expect(session.sent('confirm')).toEqual([expect.not.objectContaining({ leaseMs: expect.anything() })])
+    expect(session.sent('confirm')).toEqual([
+      expect.not.objectContaining({ leaseMs: expect.anything() }),
+    ])
   })
 
   test('a ban at the next node ends the session', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { SessionLease } from '../src/failover/session-lease.ts'
+import { SessionLease } from '../src/connection/session-lease.ts'
 
 // The survivor of two nodes on a store cannot renew its lease until it has evicted the other.
 test.each([1_700, 1_950, 2_100, 2_200])(

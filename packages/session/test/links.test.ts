@@ -1,4 +1,4 @@
-/** The rules K1 to K3 of `docs/failover.md`. Connection 1 leads to the home n1, and connection 2 to n2. */
+/** The rules Z1 to Z3 of `docs/failover.md`. Connection 1 leads to the home n1, and connection 2 to n2. */
 import { expect, test } from 'vitest'
 import { clientLimits, createRoutedSession } from '../src/internal.ts'
 import { Directory } from '../src/links/directory.ts'
@@ -95,7 +95,7 @@ function linked() {
   return play
 }
 
-test('K1: a link gets requests only after the home has answered a ping that lists it', () => {
+test('Z1: a link gets requests only after the home has answered a ping that lists it', () => {
   const play = recording()
   expect(play.sent(2, 'link')).toMatchObject([{ route: 1, home: 'i1', host: 'i2' }])
   expect(play.sent(1, 'ping').at(-1).links).toEqual(['i2'])
@@ -104,7 +104,7 @@ test('K1: a link gets requests only after the home has answered a ping that list
   expect(play.hold()).toBe(2)
 })
 
-test('K2: the loss of an unused link only erases its record', () => {
+test('Z2: the loss of an unused link only erases its record', () => {
   const play = linked()
   play.put({ kind: 'disconnected', connection: 2, reason: 'cut' })
   expect(play.sent(1, 'ping').at(-1).links).toEqual([])
@@ -112,7 +112,7 @@ test('K2: the loss of an unused link only erases its record', () => {
   expect(play.sent(1, 'attach')).toEqual([])
 })
 
-test('K2, K3: a lost link with a lock stays recorded, and the session fails over without a dial', () => {
+test('Z2, Z3: a lost link with a lock stays recorded, and the session fails over without a dial', () => {
   const play = linked()
   play.hold()
   play.outputs = play.outputs.filter(({ kind }) => kind === 'send')

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
+import { AHEAD_MAX } from '../src/connection/node-connection.ts'
 import type { SessionOutput } from '../src/index.ts'
 import type { LockCall } from '../src/internal.ts'
-import { AHEAD_MAX } from '../src/failover/node-connection.ts'
 import { type Bench, kinds, readyBench } from './session-bench.ts'
 
 /** The calls that were sent, oldest first, without pings. */

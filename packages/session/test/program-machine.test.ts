@@ -4,8 +4,7 @@ import { Sender } from '../src/ledger/trees.ts'
 import { Demand } from '../src/links/demand.ts'
 
 const options = { limits: clientLimits(), first: 1 }
-const newProgram = () =>
-  new ProgramMachine({ reconnect: true, addresses: () => 1 })
+const newProgram = () => new ProgramMachine({ reconnect: true, addresses: () => 1 })
 const tell = (session, event: object, now = 0) =>
   session.handle({ kind: 'event', connection: 1, event }, now)
 
@@ -165,7 +164,10 @@ test('the end of the last session passes its barriers, and lifts the backpressur
   // An unsettled request on a link holds up the others for its name.
   const link = new Sender({ isOpen: true, send: (open) => session.ledger.markSent(open) })
   program.scheduler.share(link, [])
-  const first = session.ledger.add({ kind: 'call', call: { ...request, call: 9, lock: 9, resource } })
+  const first = session.ledger.add({
+    kind: 'call',
+    call: { ...request, call: 9, lock: 9, resource },
+  })
   program.scheduler.put(link, Object.assign(first, { sender: link }), 0)
   for (let call = 10; call < 10 + 2_048; call += 1)
     session.handle({ kind: 'call', call: { ...request, call, lock: call, resource } }, 0)

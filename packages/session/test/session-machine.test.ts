@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
+import { leaseExpiry } from '../src/connection/session-lease.ts'
 import { CLIENT_LIMITS } from '../src/model/limits.ts'
 import type { LockCall, SessionEvent } from '../src/model/messages.ts'
-import { leaseExpiry } from '../src/failover/session-lease.ts'
 import { bench, kinds, opened, readyBench, worth } from './session-bench.ts'
 
 describe('session machine', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { SessionLease } from '../src/failover/session-lease.ts'
+import { SessionLease } from '../src/connection/session-lease.ts'
 import { LastingBench } from './lasting-bench.ts'
 import { bench, opened } from './session-bench.ts'
 

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { expect, test } from 'vitest'
+import { SessionLease } from '../src/connection/session-lease.ts'
 import { CLIENT_LIMITS } from '../src/model/limits.ts'
-import { SessionLease } from '../src/failover/session-lease.ts'
 import { createCallWriter, createEventWriter } from '../src/wire.ts'
 
 const read = (path: string): Promise<string> => readFile(new URL(path, import.meta.url), 'utf8')

@@ -22,7 +22,7 @@ export function acceptChannel<Accepted extends Incoming>(
   { peers, gateway, register }: Acceptors<Accepted>,
 ): void {
   if (channel.remote.role !== 'client') peers.accept(channel)
-  // The program of a member relies on its own node's lease (K5 in `failover.md`).
+  // The program of a member relies on its own node's lease (Z5 in `failover.md`).
   else if (channel.remote.node === MEMBER_PROGRAM) gateway.accept(channel)
   else if (register?.noteClient() !== false) gateway.accept(channel)
   else channel.close('the node cannot update its PID file in the temporary directory')

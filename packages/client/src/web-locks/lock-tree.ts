@@ -14,7 +14,6 @@
 
 import { recipeLabels } from '@holdfast/lock-engine/internal'
 import type { LockReport } from '@holdfast/session/internal'
-import { AT_HOME } from '../lockspace/acquire.ts'
 import { clearInterval, delay, setInterval } from '@holdfast/transport/timers'
 import {
   CallRefusedError,
@@ -29,6 +28,7 @@ import { isNoNodeUp, SEARCH_PAUSE_MS } from '../base/retry.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Lock } from '../lock/lock.ts'
 import type { AcquireOptions } from '../lock/request-options.ts'
+import { AT_HOME } from '../lockspace/acquire.ts'
 import { type Lockspace, NamedLockspace } from '../lockspace/lockspace.ts'
 import { incompleteError } from '../session/lists.ts'
 import { WITHOUT_HOLDER } from '../session/verdict.ts'

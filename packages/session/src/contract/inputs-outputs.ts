@@ -8,10 +8,10 @@ import type {
   AskedOfNode,
   CompletionEvent,
   Event,
+  LeaseNews,
   LockListener,
   Opened,
   RecoveryEvent,
-  LeaseNews,
 } from './session-types.ts'
 
 /** An input to the session state machine. */

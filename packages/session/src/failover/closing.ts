@@ -8,9 +8,9 @@
  * its old node would forget them instead of keeping their orphans.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
-import { NodeConnection } from './node-connection.ts'
-import { QUICK_TRIES } from './node-search.ts'
-import { type ConnectionInput, OWN_CALL, type Put } from './types.ts'
+import { NodeConnection } from '../connection/node-connection.ts'
+import { QUICK_TRIES } from '../connection/node-search.ts'
+import { type ConnectionInput, OWN_CALL, type Put } from '../connection/types.ts'
 
 /** How long a node may be silent. A failover would discard the last unlocks that it has not read, and their values. */
 const ANSWER_MS: Millis = 500

@@ -16,6 +16,15 @@
  */
 
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
+import { AHEAD_MAX, NodeConnection } from '../connection/node-connection.ts'
+import { NodeSearch } from '../connection/node-search.ts'
+import {
+  type ConnectionInput,
+  type FailoverOptions,
+  type FailoverOwner,
+  OWN_CALL,
+  type Put,
+} from '../connection/types.ts'
 import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type { Asked, AskedOfNode, CompletionEvent, Event } from '../contract/session-types.ts'
 import { toEnd } from '../ledger/completions.ts'
@@ -30,18 +39,9 @@ import type { PingReport, SessionCall, SessionEvent } from '../model/messages.ts
 import { textOfOffer } from '../model/offer.ts'
 import { Closing } from './closing.ts'
 import { NextNode } from './next-node.ts'
-import { AHEAD_MAX, NodeConnection } from './node-connection.ts'
-import { NodeSearch } from './node-search.ts'
 import { replay, settle, weightOf } from './replay.ts'
 import { SessionTimeout } from './session-timeout.ts'
 import { type RouteFacts, type SharedMemory, SharedSession } from './shared-session.ts'
-import {
-  type ConnectionInput,
-  type FailoverOptions,
-  type FailoverOwner,
-  OWN_CALL,
-  type Put,
-} from './types.ts'
 
 /** A session that only waits for locks gives up on its node after this many pings without a renewal. */
 const PINGS_WITHOUT_RENEWAL_MAX = 3

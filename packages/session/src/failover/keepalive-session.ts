@@ -7,6 +7,12 @@
  * own failover repeats the same calls, and gets their first answers.
  */
 import { earliestOf, type Instant, type Machine, type Millis } from '@holdfast/primitives'
+import {
+  type ConnectionInput,
+  type ConnectionOutput,
+  KEEPALIVE_CALL,
+  OWN_CALL,
+} from '../connection/types.ts'
 import type { LeaseNews } from '../contract/session-types.ts'
 import { toEnd } from '../ledger/completions.ts'
 import type { Ledger } from '../ledger/ledger.ts'
@@ -14,7 +20,6 @@ import { type ClientLimits, pingInterval } from '../model/limits.ts'
 import type { NodeStatus, SessionCall, SessionEvent } from '../model/messages.ts'
 import { FailoverManager, type RouteNumbers } from './failover.ts'
 import type { RouteState } from './shared-session.ts'
-import { type ConnectionInput, type ConnectionOutput, OWN_CALL, KEEPALIVE_CALL } from './types.ts'
 
 export interface KeepaliveOptions {
   /** Its times are on this machine's clock. */

@@ -4,12 +4,12 @@
  *     an open connection, or a dial ──► attach, ping ──► pong: the session may confirm
  */
 import type { Instant, Millis } from '@holdfast/primitives'
+import { NodeConnection } from '../connection/node-connection.ts'
+import { type NodeSearch, QUICK_TRIES } from '../connection/node-search.ts'
+import { CATCH_UP_MS, SECOND_LOOK_MS } from '../connection/session-lease.ts'
+import type { Put } from '../connection/types.ts'
 import type { ClientLimits } from '../model/limits.ts'
 import type { SessionEvent } from '../model/messages.ts'
-import { NodeConnection } from './node-connection.ts'
-import { type NodeSearch, QUICK_TRIES } from './node-search.ts'
-import { CATCH_UP_MS, SECOND_LOOK_MS } from './session-lease.ts'
-import type { Put } from './types.ts'
 
 export interface NextNodeContext {
   readonly limits: ClientLimits

@@ -8,12 +8,12 @@
  */
 import type { LedgerEntry, LedgerPlace } from '@holdfast/lock-engine/internal'
 import type { Instant } from '@holdfast/primitives'
+import { OWN_CALL } from '../connection/types.ts'
 import type { CompletionEvent } from '../contract/session-types.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import { entryOf, isGranted, type SessionLock } from '../ledger/session-lock.ts'
 import type { LockCall, SessionCall, SessionEvent } from '../model/messages.ts'
 import { RECLAIMS_MAX } from '../model/route-messages.ts'
-import { OWN_CALL } from './types.ts'
 
 /** A `reclaim` has at most about so many bytes, so that it fits into a frame. */
 const BYTES_MAX = 24_000

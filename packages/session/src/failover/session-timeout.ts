@@ -3,12 +3,12 @@
  * for each such session, so it asks only while it uses locks.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
+import type { NodeConnection } from '../connection/node-connection.ts'
+import { RELAXED_PACE, slackUntil } from '../connection/session-lease.ts'
+import type { FailoverOptions, FailoverOwner } from '../connection/types.ts'
 import type { Event } from '../contract/session-types.ts'
 import { TIMEOUT_MS_MAX } from '../model/limits.ts'
 import type { SessionEvent } from '../model/messages.ts'
-import type { NodeConnection } from './node-connection.ts'
-import { RELAXED_PACE, slackUntil } from './session-lease.ts'
-import type { FailoverOptions, FailoverOwner } from './types.ts'
 
 /** A session asks for so long after its last lock call. Later, its next one costs a ping. */
 const IDLE_MS: Millis = 2_000

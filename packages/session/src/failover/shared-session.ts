@@ -5,11 +5,11 @@
  * session over only outside of those, and then the program enters again only by a failover of its own.
  */
 import type { Instant } from '@holdfast/primitives'
-import type { Event, Opened, LeaseNews } from '../contract/session-types.ts'
+import type { NodeConnection } from '../connection/node-connection.ts'
+import type { LeaseState } from '../connection/session-lease.ts'
+import type { Event, LeaseNews, Opened } from '../contract/session-types.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import { LedgerMirror, type MirrorLog } from '../ledger/mirror.ts'
-import type { NodeConnection } from './node-connection.ts'
-import type { LeaseState } from './session-lease.ts'
 
 /** What the thread needs to renew a route's lease, and to fail over in time. */
 export interface RouteState extends LeaseState {

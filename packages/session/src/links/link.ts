@@ -8,11 +8,11 @@
  * A link belongs to one route, and has no lease of its own. Its locks stay for as long as the home's lease does.
  */
 import type { Instant, NodeName } from '@holdfast/primitives'
+import type { NodeConnection } from '../connection/node-connection.ts'
 import type { CompletionEvent } from '../contract/session-types.ts'
 import type { Ledger, OpenCall } from '../ledger/ledger.ts'
 import { type CallSink, Sender } from '../ledger/trees.ts'
 import type { SessionCall } from '../model/messages.ts'
-import type { NodeConnection } from '../failover/node-connection.ts'
 
 /** What a link needs of its session. */
 export interface LinkOwner {

@@ -4,19 +4,19 @@
  *
  * Invariants:
  *
- * - K1: A link gets calls only after the home has recorded it. The home then holds up any recovery from the loss of the
+ * - Z1: A link gets calls only after the home has recorded it. The home then holds up any recovery from the loss of the
  *   link's node. Without the record, a new master would know nothing of the link's locks, and grant them again.
- * - K2: The record is erased only while the ledger has nothing on that link.
- * - K3: The loss of a link with locks or calls causes a failover of the whole session.
+ * - Z2: The record is erased only while the ledger has nothing on that link.
+ * - Z3: The loss of a link with locks or calls causes a failover of the whole session.
  */
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import { NodeConnection } from '../connection/node-connection.ts'
+import type { NodeSearch } from '../connection/node-search.ts'
+import { type ConnectionInput, OWN_CALL, type Put } from '../connection/types.ts'
 import type { Event } from '../contract/session-types.ts'
 import type { Scheduler } from '../ledger/scheduler.ts'
 import type { Sender } from '../ledger/trees.ts'
 import type { PlainCall, ResourceName, SessionCall, SessionEvent } from '../model/messages.ts'
-import { NodeConnection } from '../failover/node-connection.ts'
-import type { NodeSearch } from '../failover/node-search.ts'
-import { type ConnectionInput, OWN_CALL, type Put } from '../failover/types.ts'
 import { beforeChildCall } from './deadlock-party.ts'
 import { Demand } from './demand.ts'
 import { Directory, type Member } from './directory.ts'
@@ -240,7 +240,7 @@ export class Links {
 
   #onLost(link: Link, now: Instant): void {
     link.lose(now)
-    if (!this.#isInUse(link)) this.#close(link, now) // K2
+    if (!this.#isInUse(link)) this.#close(link, now) // Z2
   }
 
   /** Only for a link that is not in use. With `now` it has failed, so its node is avoided for a while. */
@@ -302,7 +302,7 @@ export class Links {
       const patienceMs = pong.authorityMs * PATIENCE[link.isLost ? 'lost' : 'silent']
       if (sentAt < (link.silentSince ?? Infinity) + patienceMs) continue
       if (this.#isInUse(link))
-        this.#session.failOver() // K3
+        this.#session.failOver() // Z3
       else this.#close(link, now)
     }
   }
@@ -314,7 +314,7 @@ export class Links {
     this.#record = 'current'
     for (const link of this.recorded) {
       if (link.phase === 'serving') continue
-      link.phase = 'serving' // K1
+      link.phase = 'serving' // Z1
       this.#addHooks(link.sender)
       if (!sender.isShared) scheduler.share(sender, ledger.calls.each())
       scheduler.share(link.sender, [])

@@ -1,11 +1,11 @@
 /** The interface of the session state machine. */
 
 import type { Instant, Machine, Millis } from '@holdfast/primitives'
+import type { ConnectionInput, ConnectionOutput, FailoverOptions } from '../connection/types.ts'
 import type { SessionInput, SessionOutput } from '../contract/inputs-outputs.ts'
 import type { LockListener } from '../contract/session-types.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
 import type { SessionCall } from '../model/messages.ts'
-import type { ConnectionInput, ConnectionOutput, FailoverOptions } from '../failover/types.ts'
 
 /** A session as its program sees it. */
 export interface SessionMachine extends Machine<SessionInput, SessionOutput> {

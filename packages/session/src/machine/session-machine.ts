@@ -20,8 +20,10 @@
 
 import { type TaskWait, taskLimits } from '@holdfast/lock-engine/internal'
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
+import { type ConnectionOutput, OWN_CALL } from '../connection/types.ts'
 import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type { Asked, Event, LockListener, Opened } from '../contract/session-types.ts'
+import { FailoverManager } from '../failover/failover.ts'
 import { endedLost, endedRefused, toEnd, whyRefused } from '../ledger/completions.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import type { Sender } from '../ledger/trees.ts'
@@ -36,8 +38,6 @@ import {
   TIMEOUT_MS_MAX,
 } from '../model/limits.ts'
 import type { PingReport, SessionEvent } from '../model/messages.ts'
-import { FailoverManager } from '../failover/failover.ts'
-import { type ConnectionOutput, OWN_CALL } from '../failover/types.ts'
 import { Discards } from './discards.ts'
 import type {
   RoutedInput,

@@ -1,10 +1,10 @@
 import type { Instant } from '@holdfast/primitives'
+import { NodeSearch } from '../connection/node-search.ts'
 import { Scheduler } from '../ledger/scheduler.ts'
 import type { RoutedOptions } from '../machine/machine-interface.ts'
 import { RoutedSession } from '../machine/session-machine.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
-import { NodeSearch } from '../failover/node-search.ts'
-import { SessionSearch, type SearchOutput } from './session-search.ts'
+import { type SearchOutput, SessionSearch } from './session-search.ts'
 
 /** An action for the driver. Each session has outputs of its own, too. */
 export type ProgramOutput =

@@ -6,9 +6,9 @@
  *                                 └── no ──► observer: answers queries, and may qualify later
  */
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
+import type { NodeSearch } from '../connection/node-search.ts'
 import type { RoutedSession } from '../machine/session-machine.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
-import type { NodeSearch } from '../failover/node-search.ts'
 
 /** Why there is no session: the last one has ended, or the driver's dial has failed. */
 type Failure = { readonly end: SessionEnd } | { readonly error: unknown }

@@ -2,7 +2,7 @@ import type { Bug } from './plant.ts'
 
 const machine = 'packages/session/src/machine/session-machine.ts'
 const ledger = 'packages/session/src/ledger/ledger.ts'
-const lease = 'packages/session/src/failover/session-lease.ts'
+const lease = 'packages/session/src/connection/session-lease.ts'
 
 /** Bugs in the client's session state machine. */
 export const clientPlants: readonly Bug[] = [

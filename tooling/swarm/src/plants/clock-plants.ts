@@ -20,7 +20,7 @@ export const clockPlants: readonly Bug[] = [
   },
   {
     name: 'short-suspend-not-counted',
-    file: 'packages/session/src/failover/session-lease.ts',
+    file: 'packages/session/src/connection/session-lease.ts',
     find: 'this.baseUntil -= lostMs',
     replace: '',
     note: 'a client keeps its whole trust over a suspend that is shorter than that',

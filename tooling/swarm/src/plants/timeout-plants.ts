@@ -8,7 +8,7 @@ const routes = 'apps/node/src/machine/routes/routes.ts'
 const extensions = 'apps/node/src/machine/sessions/lease-extensions.ts'
 const pings = 'apps/node/src/machine/sessions/pings.ts'
 const disk = 'apps/node/src/machine/restart/saved-sessions.ts'
-const lease = 'packages/session/src/failover/session-lease.ts'
+const lease = 'packages/session/src/connection/session-lease.ts'
 
 const pollsAlways: Edit = {
   file: routes,

@@ -1,16 +1,16 @@
 /**
- * The node's side of links (K1 to K5 in `failover.md`). A session takes some of its locks through nodes other than its home,
+ * The node's side of links (Z1 to Z5 in `failover.md`). A session takes some of its locks through nodes other than its home,
  * under the home's lease and with the number of the home's route.
  *
  * Invariants:
  *
- * - K4: A link that ends asks all members, and the home answers only when its own lease for the route is over, or a
+ * - Z4: A link that ends asks all members, and the home answers only when its own lease for the route is over, or a
  *   higher route has replaced it. Only then does the link's poll begin. So a link needs no lease.
- * - K5: In a view without a link's node, the home's route is unfinished. Nobody else can report that link's locks. So the
+ * - Z5: In a view without a link's node, the home's route is unfinished. Nobody else can report that link's locks. So the
  *   home holds back `reclaims-done` until the session has failed over, or its lease has expired.
  *
  * Suppose that a program has its home at n1, and holds a lock that n2 masters through a link at n2. If n2 dies, the lock
- * exists only in the program. Without K5 the new master would grant it again, although n1 still renews the lease.
+ * exists only in the program. Without Z5 the new master would grant it again, although n1 still renews the lease.
  */
 import type { View } from '@holdfast/membership'
 import type { Incarnation, Instant } from '@holdfast/primitives'
@@ -60,7 +60,7 @@ export class RouteLinks {
   }
 
   #checkHosts(route: Route, now: Instant): void {
-    if (route.links.some((host) => !this.isMember(host))) this.#lose(route, now) // K5
+    if (route.links.some((host) => !this.isMember(host))) this.#lose(route, now) // Z5
   }
 
   /** Their polls wait until the grace has elapsed, and so for the leases that the home has granted. */

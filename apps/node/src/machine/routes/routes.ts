@@ -155,7 +155,7 @@ export class Routes {
     if (route.hasStartedPoll) return
     route.hasStartedPoll = true
     this.#openPolls += 1
-    // K4: the client may still rely on a link's route, and attach at a member that has answered. So a first round only
+    // Z4: the client may still rely on a link's route, and attach at a member that has answered. So a first round only
     // waits until the route is over.
     if (route.home !== undefined) this.rounds.begin('roll-call', route, () => this.#poll(route))
     else this.#poll(route)
@@ -379,7 +379,7 @@ export class Routes {
       ) // P3
     const isInTheWay = ({ number, phase, home, hasStartedPoll }: Route): boolean =>
       number === route
-        ? home === undefined && !hasStartedPoll // K4
+        ? home === undefined && !hasStartedPoll // Z4
         : number > route && phase !== 'serving'
     // A home waits for no link, and otherwise only higher routes delay a response. So polls cannot form a wait cycle.
     return this.barrier.hasGraceElapsed && !this.table.ofId(id).some(isInTheWay)

@@ -158,7 +158,7 @@ export class Lifetimes {
     if (isDead) this.#endedSessions.confirm(session)
   }
 
-  /** Ends a link. Its locks stay until its poll is over (K4). */
+  /** Ends a link. Its locks stay until its poll is over (Z4). */
   endLink(session: SessionNumber, now: Instant): void {
     if (this.#sessions.has(session))
       this.#context.outbox.notify(session, { kind: 'closed', reason: 'continued' })

@@ -1,7 +1,7 @@
 /** Answers pings. Each renews the session's lease, and may tell the deadlock search about its program. */
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
-import { LONG_BLOCK_MS, KEEPALIVE_CALL, wordsOfProgram } from '@holdfast/session/internal'
+import { KEEPALIVE_CALL, LONG_BLOCK_MS, wordsOfProgram } from '@holdfast/session/internal'
 import type { Lifetimes } from './lifetimes.ts'
 import type { SessionManagerContext } from './manager-context.ts'
 import type { OpenSession } from './sessions.ts'
@@ -36,7 +36,7 @@ export class Pings {
     const grantedMs = renewed ? lifetimes.grantLease(renewed.session, now) : 0
     const extension = renewed && grantedMs > 0 && lifetimes.extend(renewed.session, timeoutMs, now)
     const route = links && routes.table.get(session)
-    if (route && grantedMs > 0) routes.links.record(route, links, call, now) // K1
+    if (route && grantedMs > 0) routes.links.record(route, links, call, now) // Z1
     if (renewed && renews) renewed.side = session
     if (renewed) this.#watchBlock(renewed, isOfThread(ping), now)
     // The session lease expires before the node's lease does, so the client must learn the cause in advance.
@@ -59,7 +59,8 @@ export class Pings {
   #tellDeadlockSearch({ session, id: program }: OpenSession, ping: Ping, now: Instant): void {
     const { engine } = this.#context
     if (program === undefined) return
-    if (ping.tasks) engine.handle({ kind: 'session-tasks', session, program, waits: ping.tasks }, now)
+    if (ping.tasks)
+      engine.handle({ kind: 'session-tasks', session, program, waits: ping.tasks }, now)
     if (ping.isJoint) engine.handle({ kind: 'session-joint', session, program }, now)
   }
 

@@ -170,7 +170,7 @@ export class GracefulShutdown {
     if (!sessionManager.isBacklogEmpty(now) || !this.#doMastersKnowOrphans) return false
     // The last members would keep the locks of those who left before. Their successors wait instead (T7).
     if (!othersStay(membership.view, self) && !routes.registry.pending.isEmpty) return true
-    // The home of a link waits for it (K5).
+    // The home of a link waits for it (Z5).
     return routes.registrations.entries().length + routes.links.links.size > 0
   }
 

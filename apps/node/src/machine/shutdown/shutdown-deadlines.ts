@@ -158,7 +158,8 @@ export class ShutdownDeadlines {
   prolong(isMoving: boolean, now: Instant): boolean {
     if (isMoving) this.#movedAt = now
     if (this.#isDrainTimeOver || this.isGone || this.leavesIn(now) !== 0) return false
-    if (now - this.#movedAt > this.#drainMs / 2 || this.#prolongedMs >= FAILOVER_MS_MAX) return false
+    if (now - this.#movedAt > this.#drainMs / 2 || this.#prolongedMs >= FAILOVER_MS_MAX)
+      return false
     this.#prolongedMs += now - (this.#startedAt ?? now)
     this.#startedAt = now
     return true

@@ -3,7 +3,7 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import type { Instant, Millis } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
-import type { RoutedOptions, RouteState, LeaseNews } from '@holdfast/session/internal'
+import type { LeaseNews, RoutedOptions, RouteState } from '@holdfast/session/internal'
 import { LONG_BLOCK_MS, slackUntil } from '@holdfast/session/internal'
 import type { TransportModule } from '@holdfast/transport'
 import { adoptHosts, knownHosts } from '@holdfast/transport/internal'

@@ -3,7 +3,7 @@
 import type { MessagePort } from 'node:worker_threads'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
-import type { ClientLimits, NodeStatus, RouteState, LeaseNews } from '@holdfast/session/internal'
+import type { ClientLimits, LeaseNews, NodeStatus, RouteState } from '@holdfast/session/internal'
 import type { TransportModule } from '@holdfast/transport'
 import type { HostRecords } from '@holdfast/transport/internal'
 import type { Dialing } from '../dial.ts'

@@ -80,7 +80,7 @@ test('a handshake without an offer is refused', () => {
   expect(node.refusal).toBe(tooOld('client'))
 })
 
-test('a node that does not greet is refused on the keepalive thread's connection, too', () => {
+test("a node that does not greet is refused on the keepalive thread's connection, too", () => {
   const client = new wire.PeerVersion()
   const { send, tell } = connection({ client })
   send({ kind: 'spare', call: 0 }, ping)

@@ -1,4 +1,4 @@
-/** A lock on a link lasts as long as the lease from the session's home (K4 and K5). */
+/** A lock on a link lasts as long as the lease from the session's home (Z4 and Z5). */
 import { describe, expect, test } from 'vitest'
 import { MachineCluster, named } from './cluster.ts'
 import { Program } from './program.ts'
@@ -99,7 +99,7 @@ test.each(['home', 'host'])('a node refuses a link whose %s is not a member', (f
   expect(link.heard('closed')).toMatchObject([{ reason: 'refused' }])
 })
 
-describe('K4', () => {
+describe('Z4', () => {
   test('a link gets no lease, and keeps its lock in silence while the home is renewed', () => {
     const { home, link, isGivenOn } = held()
     link.ping()
@@ -168,7 +168,7 @@ describe('K4', () => {
   })
 })
 
-describe('K5', () => {
+describe('Z5', () => {
   test('an earlier ping that arrives late does not erase the record of a link', () => {
     const { cluster, home } = held()
     const call = { kind: 'ping', call: 1, sent: cluster.now, links: [] }

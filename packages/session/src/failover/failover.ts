@@ -458,12 +458,8 @@ export class FailoverManager implements CallSink, LinksContext {
     const { end, lease } = this.conn
     const isStalled = !this.isBlocked && this.#outlivesHome && lease.isStalled(now)
     const mayFailOver = this.#mayFailOver(now)
-    // A registered session keeps trying even without locks, because the cluster would wait for it.
-    const isAwaited = now < lease.extendedUntil || this.#options.isEmbedded === true
-    const isNeeded = now < lease.until && (!this.ledger.isEmpty || isAwaited)
-    const isInVain = !isNeeded && this.#next.isBackingOff && this.#options.isPersistent !== true
     const reason = end ?? (this.#phase === 'lost' ? 'the session could not fail over' : undefined)
-    if (reason !== undefined && (!mayFailOver || isInVain)) this.#giveUp(reason, now)
+    if (reason !== undefined && (!mayFailOver || this.#isInVain(now))) this.#giveUp(reason, now)
     else if (!mayFailOver && isStalled && lease.pingsWithoutRenewal > PINGS_WITHOUT_RENEWAL_MAX)
       this.#giveUp('the node answers no more', now)
     else {
@@ -471,6 +467,15 @@ export class FailoverManager implements CallSink, LinksContext {
       if (isWanted !== this.#next.isSearching) this.#shared?.republish()
       this.#next.watch(isWanted, now)
     }
+  }
+
+  /** True when the quick attempts have failed, and nothing depends on a further one. */
+  #isInVain(now: Instant): boolean {
+    const { lease } = this.conn
+    // A registered session keeps trying even without locks, because the cluster would wait for it.
+    const isAwaited = now < lease.extendedUntil || this.#options.isEmbedded === true
+    const isNeeded = now < lease.until && (!this.ledger.isEmpty || isAwaited)
+    return !isNeeded && this.#next.isBackingOff && this.#options.isPersistent !== true
   }
 
   /** A home that is well takes the next route itself. The program has no socket to an embedded node. */

@@ -57,7 +57,7 @@ function turnWithoutFailover({ kind }: LockCall, { links }: SessionLock): Turn {
   return kind === 'convert' && (links?.downs ?? 0) > 0 ? 'later' : 'now'
 }
 
-export function isBelowUnlock(lock: SessionLock): boolean {
+function isBelowUnlock(lock: SessionLock): boolean {
   const parent = parentOf(lock)
   if (parent === undefined) return false
   return (parent.links?.treeUnlocks ?? 0) > 0 || isBelowUnlock(parent)

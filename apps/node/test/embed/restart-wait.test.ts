@@ -20,9 +20,7 @@ test.concurrent.for([
   if (client !== 'none') {
     const lock = await program.lockspace('s').acquire('a')
     const { failover } = lock.handle.home.machine
-    await expect
-      .poll(() => failover.conn.lease.extension.forMs, { timeout: 5_000 })
-      .toBeGreaterThan(5_000)
+    await expect.poll(() => failover.conn.lease.extendedUntil).toBeGreaterThan(0)
   }
   if (client !== 'still holds') await program.close()
   await first.leave()

@@ -25,6 +25,7 @@ import { createOtherNodes, type OtherNodes } from '../node-discovery.ts'
 import { ThreadMemory } from './session-memory.ts'
 import {
   type FoundMembers,
+  HAS_LOCKS,
   type LeaseUpdate,
   type Nodes,
   type PublishedState,
@@ -137,7 +138,8 @@ export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
     else if (output.kind === 'news') {
       if (output.news.kind === 'answered') {
         this.renewedAt = output.news.at
-        Atomics.add(watched.request.words, RENEWALS, 1)
+        const { words } = watched.request
+        Atomics.add(words, RENEWALS, Atomics.load(words, HAS_LOCKS))
       }
       this.#post({ ...output.news, version })
     } else {

@@ -19,7 +19,6 @@ import { ProgramMemory } from './session-memory.ts'
 import { shareCas, threadPort } from './start-thread.ts'
 import {
   type FoundMembers,
-  HAS_LOCKS,
   type LeaseUpdate,
   type LoadRequest,
   type Nodes,
@@ -100,7 +99,7 @@ export class ThreadKeepalive implements Keepalive {
     this.#turnAt = now
     this.#sharedTurnAt[0] = now
     this.#renewals = renewals
-    if (blockedMs < LONG_BLOCK_MS || !wasRenewed || this.#words?.[HAS_LOCKS] === 0) return
+    if (blockedMs < LONG_BLOCK_MS || !wasRenewed) return
     const text = `this program blocked with locks.
 Its event loop did not run for ${Math.round(blockedMs / 1_000)} s, so it could release none of them.
 Move long synchronous work to a worker, or limit it with mayBlockMs.`

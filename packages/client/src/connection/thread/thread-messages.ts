@@ -15,7 +15,7 @@ export const LENGTH = 1
 export const UPDATES = 2
 /** 1 while the log has a lock or a call. */
 export const HAS_LOCKS = 3
-/** How often the thread has renewed the lease. */
+/** How often the thread has renewed the lease while the session had locks. */
 export const RENEWALS = 4
 export const WORDS = 5
 

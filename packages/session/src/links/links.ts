@@ -130,8 +130,9 @@ export class Links {
   }
 
   #askDirectory(now: Instant): void {
-    const { search, sender, isServing } = this.#session
-    if (!isServing || !search.takeDial(this, now)) return
+    const { search, sender, isServing, conn } = this.#session
+    // Only a failover brings the locks of a link back (Z3).
+    if (!isServing || conn.attached === undefined || !search.takeDial(this, now)) return
     const onAnswer: OnAnswer = (answer, at) => {
       search.of(this).isDialing = false
       this.#directory = answer?.kind === 'report' ? Directory.of(answer) : undefined

@@ -217,7 +217,7 @@ const queuedTwice: Job = (context) =>
   })
 
 /**
- * Leaves a lockspace in which it has locks in several sessions, right after sending a conversion. It must
+ * Leaves a lockspace in which it has locks on several links, right after sending a conversion. It must
  * keep all locks, or none.
  */
 const leaving: Job = async ({ cluster, process, checker, random }) => {
@@ -240,7 +240,7 @@ const leaving: Job = async ({ cluster, process, checker, random }) => {
     const held = locks.filter((lock) => lock.held).length
     const left = locks.filter(({ signal }) => signal.reason?.reason === 'lockspace-left').length
     if (hasLeft ? held > 0 : left > 0 && held > 0)
-      throw new Violation('programs', `${process.program} has left ${name} only in some sessions`)
+      throw new Violation('programs', `${process.program} has left ${name} only on some links`)
     await space.leave({ force: 'discard' })
   } finally {
     for (const lock of locks) lock.release()

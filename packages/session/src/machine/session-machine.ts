@@ -111,7 +111,7 @@ export class RoutedSession {
       nextNumber: () => this.nextNumber(),
       handleEvent: (event, now) => this.#handleEvent(event, now),
       ping: (now) => this.#ping(now),
-      onBroken: (detail) => this.#end({ reason: 'connection-lost', detail }),
+      onBroken: (detail) => this.#onBroken(detail),
     })
     this.ledger = this.failover.ledger
     this.#discards = new Discards(this.ledger, this.#put)
@@ -407,6 +407,12 @@ export class RoutedSession {
   }
 
   // --- the end -------------------------------------------------------------------------------------
+
+  /** The keepalive thread may have heard of a revocation while it had the session. */
+  #onBroken(detail: string): void {
+    const { end } = this.failover.conn.lease
+    this.#end(end?.reason === 'revoked' ? end : { reason: 'connection-lost', detail })
+  }
 
   /** Ends a session that its node still has. Unless the program has asked for that, `close` waits for its work. */
   stop(end: SessionEnd): void {

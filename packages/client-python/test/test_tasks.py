@@ -37,13 +37,15 @@ def test_calls(name):
         await held.convert("NL", value=wanted.encode())
 
     async def main():
-        async with lock(name, on_blocking=give_way) as writer:
-            async with lock(name, mode="PR", use_value=True) as reader:
-                assert reader.value == b"PR"
-                with pytest.raises(LockBusy):
-                    await writer.convert("EX", timeout=0.01)
-                await reader.unlock()
-                await writer.convert("EX")
+        async with (
+            lock(name, on_blocking=give_way) as writer,
+            lock(name, mode="PR", use_value=True) as reader,
+        ):
+            assert reader.value == b"PR"
+            with pytest.raises(LockBusy):
+                await writer.convert("EX", timeout=0.01)
+            await reader.unlock()
+            await writer.convert("EX")
 
     run(main())
 

@@ -456,7 +456,7 @@ export class FailoverManager implements CallSink, LinksContext {
     this.#watchedAt = now
     if (now >= (this.links?.deadline() ?? Infinity)) this.links?.retryFlushes(now)
     const { end, lease } = this.conn
-    const isStalled = !this.isBlocked && this.#outlivesHome && lease.isStalled(now)
+    const isStalled = this.#suspectsHome(now)
     const mayFailOver = this.#mayFailOver(now)
     const reason = end ?? (this.#phase === 'lost' ? 'the session could not fail over' : undefined)
     if (reason !== undefined && (!mayFailOver || this.#isInVain(now))) this.#giveUp(reason, now)
@@ -467,6 +467,10 @@ export class FailoverManager implements CallSink, LinksContext {
       if (isWanted !== this.#next.isSearching) this.#shared?.republish()
       this.#next.watch(isWanted, now)
     }
+  }
+
+  #suspectsHome(now: Instant): boolean {
+    return !this.isBlocked && this.#outlivesHome && this.conn.lease.isStalled(now)
   }
 
   /** True when the quick attempts have failed, and nothing depends on a further one. */

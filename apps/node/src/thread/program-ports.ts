@@ -1,4 +1,5 @@
 /** The program's ends of its sessions. They carry batches of calls and events in the wire format. */
+import type { MessagePort } from 'node:worker_threads'
 import { createChannelPort, type EmbeddedPort, keepaliveInNode } from '@holdfast/client/internal'
 import type { Millis } from '@holdfast/primitives'
 import type { SessionPort } from '@holdfast/session/internal'
@@ -29,7 +30,7 @@ export class ProgramPorts {
     if (mayBlockMs === 0) return this.#portOf(session)
     const keepalive = keepaliveInNode(mayBlockMs, ({ port, ...request }) => {
       // If the thread has ended, so has the session.
-      thread.call('watch', request, port).catch(() => undefined)
+      thread.call('watch', request, port as MessagePort).catch(() => undefined)
     })
     // Only a thread could fail over while the program blocks, so links need the keepalive.
     const reach = mayLink && { reach: (node: string) => thread.call('reach', node) }

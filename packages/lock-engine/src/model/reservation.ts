@@ -24,6 +24,7 @@ export const handOverMsMax: Millis = 30 * 24 * 3_600_000
 
 export const isHandOverId: Check<string> = isText(64)
 
+/** Checks the terms of a hand-over that a peer has sent. */
 export const isHandOverParams: Check<HandOverParams> = hasShape<HandOverParams>(
   { id: isHandOverId, forMs: isUint(handOverMsMax) },
   {},

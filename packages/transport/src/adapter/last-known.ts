@@ -5,6 +5,7 @@ import { clearTimeout, setTimeout } from '../timers.ts'
 /** A source that takes longer may be queued behind the program's work in libuv's pool, which has no time limit. */
 const PROMPT_MS: Millis = 50
 
+/** Reads a value anew, and falls back on the last one if its source is slow. */
 export class LastKnown<Value> {
   value: Value | undefined
   /** Set while a read is under way. It resolves when that ends or is late, so a late read delays no further call. */

@@ -2,9 +2,18 @@
  * The numeric addresses of host names. `dns.lookup` waits in libuv's pool, which the program may have filled, so a dial
  * falls back on the last answer. Sockets still get the name, and so TLS verifies it.
  */
-import type { LookupAddress } from 'node:dns'
-import type { LookupFunction } from 'node:net'
 import { LastKnown } from '../adapter/last-known.ts'
+
+// As in Node.js, whose types a user may not have installed.
+interface LookupAddress {
+  address: string
+  family: number
+}
+type LookupFunction = (
+  host: string,
+  options: { readonly all?: boolean | undefined },
+  done: (error: Error | null, found: string | LookupAddress[], family?: number) => void,
+) => void
 
 /** By host name. */
 export type HostRecords = ReadonlyMap<string, readonly LookupAddress[]>

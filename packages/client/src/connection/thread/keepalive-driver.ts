@@ -45,6 +45,7 @@ interface Parts {
   readonly others: OtherNodes | undefined
 }
 
+/** Runs a `KeepaliveSession` for one block of a program. */
 export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
   static readonly trustCas: typeof trustCas = trustCas
   static readonly loadTransport: typeof loadTransport = loadTransport

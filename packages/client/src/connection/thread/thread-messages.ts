@@ -1,12 +1,19 @@
 /** What passes between a program and the keepalive thread. */
 
-import type { MessagePort } from 'node:worker_threads'
 import type { Instant, Millis } from '@holdfast/primitives'
 import type { SessionCall } from '@holdfast/session'
 import type { ClientLimits, LeaseNews, NodeStatus, RouteState } from '@holdfast/session/internal'
 import type { TransportModule } from '@holdfast/transport'
 import type { HostRecords } from '@holdfast/transport/internal'
 import type { Dialing } from '../dial.ts'
+
+/** What a request needs of a `MessagePort`. A user may not have the types of Node.js. */
+interface ThreadPort {
+  on(event: 'message', listener: (message: ToThread) => void): unknown
+  once(event: 'close', listener: () => void): unknown
+  postMessage(message: unknown): void
+  close(): void
+}
 
 /** The words of a session. */
 export const OWNER = 0
@@ -22,7 +29,7 @@ export const WORDS = 5
 /** Asks a thread to keep a session alive whenever its program blocks, until `port` closes. */
 export interface WatchRequest {
   /** Takes `ToThread`, and gives `LeaseUpdate` and `FoundMembers`. */
-  readonly port: MessagePort
+  readonly port: ThreadPort
   readonly words: Int32Array
   readonly secret: string
   readonly introduction: SessionCall | undefined
@@ -48,7 +55,7 @@ export interface Nodes {
 /** Asks the thread to load a transport's module, and then to close `port`. */
 export interface LoadRequest {
   readonly transport: TransportModule
-  readonly port: MessagePort
+  readonly port: ThreadPort
 }
 
 /** The members that the thread has found. After a long block, they may be the only ones left. */

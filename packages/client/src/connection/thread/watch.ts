@@ -1,6 +1,6 @@
 /** Watches one session from another thread, and keeps it alive while its program blocks. */
 
-import { receiveMessageOnPort } from 'node:worker_threads'
+import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import type { Instant, Millis } from '@holdfast/primitives'
 import { clearTimeout, setTimeout, sharedNow } from '@holdfast/transport/timers'
 import type { KeepaliveDriver } from './keepalive-driver.ts'
@@ -17,6 +17,7 @@ const LEASE_MS_MAX: Millis = 10_000
 /** Returns `undefined` if the thread cannot begin yet. */
 export type StartDriver = (watched: Watched) => KeepaliveDriver | undefined
 
+/** Starts a `KeepaliveDriver` when the program has been silent for too long, and stops it afterwards. */
 export class Watch implements Watched {
   readonly request: WatchRequest
   readonly known: ToThread = {}
@@ -47,7 +48,8 @@ export class Watch implements Watched {
   }
 
   catchUp(): void {
-    const next = (): ToThread | undefined => receiveMessageOnPort(this.request.port)?.message
+    const port = this.request.port as MessagePort
+    const next = (): ToThread | undefined => receiveMessageOnPort(port)?.message
     for (let message = next(); message !== undefined; message = next()) this.#take(message)
   }
 

@@ -589,6 +589,9 @@ importers:
 
   packages/recovery:
     dependencies:
+      '@holdfast/membership':
+        specifier: workspace:*
+        version: link:../membership
       '@holdfast/primitives':
         specifier: workspace:*
         version: link:../primitives

@@ -3,6 +3,7 @@
  * @module
  */
 
+export { chain, iterateBounded } from './bounded-iteration.ts'
 export { BusyMap } from './busy-map.ts'
 export {
   type Check,

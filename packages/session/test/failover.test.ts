@@ -34,8 +34,8 @@ describe('the session looks for another node', () => {
     session.replayAt(2)
     session.event(2, { kind: 'resumed' })
     expect(session.take().filter((step) => !step.startsWith('1 '))).toEqual([
-      ...['2 introduce', '2 attach', 'new promise', 'tell moving', '2 confirm'],
-      ...['2 reclaim', '2 reclaims-end', 'tell moved'],
+      ...['2 introduce', '2 attach', 'new promise', 'tell failing-over', '2 confirm'],
+      ...['2 reclaim', '2 reclaims-end', 'tell failed-over'],
     ])
   })
 
@@ -217,7 +217,7 @@ describe('the earlier connection', () => {
 })
 
 describe('C4: order', () => {
-  test('unanswered calls come before those of the move, and only `status` passes', () => {
+  test('unanswered calls come before those of the failover, and only `status` passes', () => {
     const session = holding()
     const { lock } = session.request()
     session.cut(1)
@@ -229,8 +229,15 @@ describe('C4: order', () => {
     session.call({ kind: 'unlock', lock })
     session.event(2, { kind: 'resumed' })
     expect(session.take()).toEqual([
-      ...['new promise', 'tell moving', '2 confirm', '2 reclaim', '2 request', '2 reclaims-end'],
-      ...['2 query', 'tell moved', '2 cancel', '2 unlock'],
+      ...[
+        'new promise',
+        'tell failing-over',
+        '2 confirm',
+        '2 reclaim',
+        '2 request',
+        '2 reclaims-end',
+      ],
+      ...['2 query', 'tell failed-over', '2 cancel', '2 unlock'],
     ])
   })
 

@@ -107,7 +107,7 @@ test.each(['purge', 'revoke', 'order'])(
     expect(session.sent(kind)).toEqual([])
     expect(session.outputs).toContainEqual({
       kind: 'event',
-      event: { kind: 'moving', doubts: [call] },
+      event: { kind: 'failing-over', doubts: [call] },
     })
   },
 )

@@ -9,7 +9,7 @@ const tell = (session, event: object, now = 0) =>
   session.handle({ kind: 'event', connection: 1, event }, now)
 
 function open(program: ProgramMachine, now: number, authorityMs = 60_000) {
-  program.primary.want()
+  program.sessions.want()
   program.review(now)
   const session = program.onDialed(options)
   tell(session, { kind: 'opened', session: 'n1/1', node: 'n1', leaseMs: 60_000 }, now)
@@ -35,7 +35,7 @@ test('sessions that end soon one after the other are opened with longer and long
   const pauses = [1, 1, 1, 1, 5_000].map((lastedMs) => {
     const endedAt = now + lastedMs
     tell(open(program, now), { kind: 'closed', reason: 'session-expired' }, endedAt)
-    program.primary.want()
+    program.sessions.want()
     now = program.deadline()
     return now - endedAt
   })
@@ -49,7 +49,7 @@ test.each([
   ['authority-lost', 'while it reopens lockspaces', true],
 ])('after the end %s %s, a program dials again, and fails no call', (reason, _, hasPong) => {
   const program = newProgram()
-  program.primary.want()
+  program.sessions.want()
   program.review(0)
   const session = program.onDialed(options)
   tell(session, { kind: 'opened', session: 'n1/1', node: 'n1', leaseMs: 6_000 })
@@ -65,9 +65,9 @@ test.each([
 test('queries go to the next session that cannot grant, when the first one has ended', () => {
   const program = newProgram()
   tell(open(program, 0, 0), { kind: 'closed', reason: 'authority-lost' })
-  expect(program.primary.isObserverOffered).toBe(false)
+  expect(program.sessions.isObserverOffered).toBe(false)
   const second = open(program, program.deadline(), 0)
-  expect([program.primary.observer === second, program.primary.isObserverOffered]).toEqual([
+  expect([program.sessions.observer === second, program.sessions.isObserverOffered]).toEqual([
     true,
     true,
   ])
@@ -78,22 +78,23 @@ test.each([
   ['keeps a request that waits for its failover', false],
 ])('when another node answers, a session from a drained node %s', (_, isGranted) => {
   const program = newProgram()
-  program.primary.want()
+  program.sessions.want()
   const observer = program.onDialed(options)
   tell(observer, { kind: 'opened', session: 'n2/1', node: 'n2', leaseMs: 60_000 })
   const ping = observer.drain().at(-1).call
   tell(observer, { kind: 'attached', id: 'a' })
   tell(observer, { kind: 'leaving', forMs: 60_000 })
   tell(observer, { ...ping, kind: 'pong', authorityMs: 60_000 })
-  expect(program.primary.observer === observer).toBe(true)
+  expect(program.sessions.observer === observer).toBe(true)
   const grant = ask(observer)
-  tell(observer, { kind: 'moving' })
+  tell(observer, { kind: 'failing-over' })
   if (isGranted) grant()
   const other = open(program, 0)
-  if (!isGranted) tell(observer, { kind: 'moved', session: 'n1/2', node: 'n1', leaseMs: 60_000 })
+  if (!isGranted)
+    tell(observer, { kind: 'failed-over', session: 'n1/2', node: 'n1', leaseMs: 60_000 })
   program.onPrepared(observer)
   expect([observer.ended, other.ended]).toEqual([undefined, { reason: 'asked' }])
-  expect(program.primary.session === observer).toBe(true)
+  expect(program.sessions.session === observer).toBe(true)
 })
 
 test('a request at a node that never grants holds up the search for 3 s', () => {
@@ -110,7 +111,7 @@ test.each([
   ['request', ask],
 ])('a session keeps its %s when its node begins to leave while it reopens lockspaces', (_, use) => {
   const program = newProgram()
-  program.primary.want()
+  program.sessions.want()
   const session = program.onDialed(options)
   tell(session, { kind: 'opened', session: 'n2/1', node: 'n2', leaseMs: 60_000 })
   tell(session, { ...session.drain().at(-1).call, kind: 'pong', authorityMs: 60_000 })
@@ -118,7 +119,7 @@ test.each([
   tell(session, { kind: 'leaving', forMs: 60_000 })
   program.onPrepared(session)
   program.review(0)
-  expect(program.primary.session === session).toBe(true)
+  expect(program.sessions.session === session).toBe(true)
   expect([session.ended, session.ledger.locks.size]).toEqual([undefined, 1])
 })
 

@@ -18,7 +18,7 @@ test.each([
   'packages/session/src/a.ts',
   'packages/lock-engine/src/holder/lock.ts',
   'packages/client/src/index.ts',
-  'apps/node/src/machine/routes/routes.ts',
+  'packages/recovery/src/failover/routes.ts',
   'tooling/swarm/src/checkers/all.ts',
 ])('a change of %s meets new worlds', (file) => {
   expect(Math.abs(seedOf({ [file]: 'changed' }) - seedOf({}))).toBeGreaterThan(2_000)

@@ -85,9 +85,9 @@ describe('a seeded fault is seen', () => {
   })
 
   test('when recovery imports code where it may import types only', () => {
-    const code = "import { viewOf } from '@holdfast/membership'"
+    const code = "import { defaultLimits } from '@holdfast/lock-engine'"
     expect(importFault('packages/recovery', code)).toHaveLength(1)
-    const types = "import type { View } from '@holdfast/membership'"
+    const types = "import type { LockEngine } from '@holdfast/lock-engine'"
     expect(importFault('packages/recovery', types)).toEqual([])
   })
 

@@ -147,12 +147,13 @@ const templates: TemplatesByKind = {
   ),
   'session-opened': info(
     (event) =>
-      `${event.isMoving ? 'takes over' : 'opens'} session ${nameOf(event)} for ${event.client}${at(event.from)}${asUser(event)}`,
+      `${event.isFailover ? 'takes over' : 'opens'} session ${nameOf(event)} for ${event.client}${at(event.from)}${asUser(event)}`,
   ),
   'session-ended': info((event) => {
     const { client, forMs, reason, detail } = event
     const session = `session ${nameOf(event)} of ${client} after ${seconds(forMs)}`
-    if (reason === 'continued') return `hands on ${session}: it has moved to another connection`
+    if (reason === 'continued')
+      return `hands on ${session}: it has failed over to another connection`
     return `ends ${session}: ${endings[reason] ?? reason}${detail === undefined ? '' : `, ${detail}`}`
   }),
   revoked: warn(

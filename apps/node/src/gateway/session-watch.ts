@@ -10,14 +10,14 @@ import { idOfSecret } from './session-id.ts'
 export type SessionLifecycleEvent =
   | ({
       readonly kind: 'session-opened'
-      /** Set when the session migrates from another connection, with its locks. */
-      readonly isMoving?: true
+      /** Set when the session fails over from another connection, with its locks. */
+      readonly isFailover?: true
     } & SessionProgram)
   | ({
       readonly kind: 'session-ended'
       readonly forMs: Millis
       /**
-       * `asked`: the client has closed it. `gone`: its connection has ended. `continued`: it has moved to
+       * `asked`: the client has closed it. `gone`: its connection has ended. `continued`: it has failed over to
        * another connection. Any other value is the node's reason for ending it.
        */
       readonly reason: string
@@ -50,7 +50,7 @@ export class SessionWatch {
   /** The opening is reported with the first call after `introduce`, which has the secret of the session. */
   #isAnnounced = false
   /** True for a link, a side connection or an `attach`. None has a session of its own until the client confirms. */
-  #isMoving = false
+  #isFailover = false
   #ids: Pick<SessionProgram, 'id'> = {}
 
   constructor(channel: Channel, notify: (news: SessionLifecycleEvent) => void) {
@@ -65,8 +65,8 @@ export class SessionWatch {
     const secret = call.kind === 'attach' ? call.secret : offer?.secret
     if (secret !== undefined) this.#ids = { id: idOfSecret(secret) }
     if (call.kind === 'introduce') this.#client = wordsOfProgram(call)
-    else if (['spare', 'link', 'attach'].includes(call.kind)) this.#isMoving = true
-    else if (call.kind === 'confirm' || !this.#isMoving) this.#announce()
+    else if (['spare', 'link', 'attach'].includes(call.kind)) this.#isFailover = true
+    else if (call.kind === 'confirm' || !this.#isFailover) this.#announce()
   }
 
   onEvent(event: SessionEvent): void {
@@ -81,11 +81,15 @@ export class SessionWatch {
     this.#isAnnounced = true
     const program = this.#program()
     if (program === undefined) return
-    this.#notify({ kind: 'session-opened', ...program, ...(this.#isMoving && { isMoving: true }) })
+    this.#notify({
+      kind: 'session-opened',
+      ...program,
+      ...(this.#isFailover && { isFailover: true }),
+    })
   }
 
   onEnd(reason: string, detail?: string): void {
-    if (this.#isMoving && !this.#isAnnounced) return
+    if (this.#isFailover && !this.#isAnnounced) return
     if (!this.#isAnnounced) this.#announce()
     const program = this.#program()
     if (program === undefined || this.#opened === undefined) return

@@ -1,8 +1,10 @@
 /** Creates the node's components and wires them together. `node-machine.ts` feeds them inputs. */
 import type { LockEngine } from '@holdfast/lock-engine'
+import { defaultLimits } from '@holdfast/lock-engine'
 import { createMembership, type Membership } from '@holdfast/membership'
 import { NO_EXTENSIONS } from '@holdfast/membership/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
+import { ExtensionNote, Routes } from '@holdfast/recovery/internal'
 import type { LinkTarget, NodeStatus } from '@holdfast/session/internal'
 import { LockLayer, type SessionOutput } from './locks/lock-layer.ts'
 import { directoryOf, isAlone } from './model/engine-view.ts'
@@ -22,11 +24,10 @@ import { PersistentLocks } from './reservations/persistent-locks.ts'
 import { takeReservationCall } from './reservations/reservation-calls.ts'
 import { Restart } from './restart/restart.ts'
 import { SavedRecord } from './restart/saved-record.ts'
-import { ExtensionNote } from './routes/extension-note.ts'
-import { Routes } from './routes/routes.ts'
 import { clockDriftOf } from './sessions/client-clocks.ts'
 import { SessionManager } from './sessions/session-manager.ts'
 import { GracefulShutdown } from './shutdown/graceful-shutdown.ts'
+import { SessionWaitWatch } from './status/awaited-sessions.ts'
 import { roleOf } from './status/reports.ts'
 import { storeOutageReason } from './status/trouble.ts'
 
@@ -146,7 +147,8 @@ export class NodeParts {
         isRestored: () => this.restart.restoring.isOver,
         session: (session) => this.sessionManager.get(session),
         programOf: (session) => this.sessionManager.programOf(session),
-        isMoving: (session) => (this.routes.table.get(session)?.phase ?? 'serving') !== 'serving',
+        isFailingOver: (session) =>
+          (this.routes.table.get(session)?.phase ?? 'serving') !== 'serving',
         notify: (session, event, now) => this.sessionManager.notify(session, event, now),
       },
       savedIn,
@@ -154,13 +156,18 @@ export class NodeParts {
   }
 
   #createRoutes(): Routes {
+    const waitWatch = new SessionWaitWatch()
     return new Routes({
       self: this.self.node,
       membership: this.membership,
       note: this.note,
       awaitsClients: () => !this.restart.restoring.isOver,
       send: (to, message, now) => this.locks.send(to, message, now),
-      observe: (fact) => this.outbox.observe(fact),
+      locksPerSessionMax: defaultLimits.locksPerSessionMax,
+      watchPending: (pending, now) => {
+        const wait = waitWatch.check(pending, now)
+        if (wait !== undefined) this.outbox.observe(wait)
+      },
       replace: (session) => this.sessionManager.lifetimes.replace(session),
       free: (session) => this.sessionManager.free(session),
       revoke: (session, detail, now) => this.sessionManager.lifetimes.revoke(session, detail, now),
@@ -194,7 +201,7 @@ export class NodeParts {
       idOf,
       routes: this.routes,
       membership: this.membership,
-      mayMove: (now) => this.shutdown.mayMove(now),
+      mayFailOver: (now) => this.shutdown.mayFailOver(now),
       awaitsSessions: () =>
         this.restart.restoring.awaited.size > 0 && !this.shutdown.times.isDrainTimeOver,
       onServing: (id) => this.restart.restoring.awaited.delete(id),

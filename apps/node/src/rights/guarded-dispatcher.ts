@@ -176,7 +176,7 @@ export class GuardedDispatcher implements ClientDispatcher, RestrictedSession, V
   }
 
   withhold(locks: readonly number[], forbidden: Forbidden): void {
-    const detail = `user ${this.user.name} has lost the right to this lockspace, so the lock could not move with its session`
+    const detail = `user ${this.user.name} has lost the right to this lockspace, so the lock could not fail over with its session`
     this.#logRefusal('reclaim', forbidden)
     this.#guard.put({ kind: 'locks-withheld', session: this.#session, locks, detail })
   }
@@ -201,7 +201,7 @@ export class GuardedDispatcher implements ClientDispatcher, RestrictedSession, V
     this.user = user ?? new User({ name: before.name })
     this.#token?.compare(this.#guard.users())
     // Otherwise a removed token could begin a session later.
-    const hasNoSession = this.#waiting !== undefined || this.#slot?.isSpare === true
+    const hasNoSession = this.#waiting !== undefined || this.#slot?.isSide === true
     if (hasNoSession && this.#token?.isRemoved === true) this.#turnAway(NO_TOKEN)
     else if (user === undefined) {
       const detail = `the access file has no user ${before.name} any more`

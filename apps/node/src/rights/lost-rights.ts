@@ -33,7 +33,7 @@ export interface RestrictedSession extends Caller {
 export const OWN_CANCEL: number = Number.MAX_SAFE_INTEGER - 2
 
 const CLOSED =
-  'the session has lost this lockspace in a move, without the right to it: leave it, and open it again'
+  'the session has lost this lockspace in a failover, without the right to it: leave it, and open it again'
 
 export class LostRights {
   readonly #session: RestrictedSession

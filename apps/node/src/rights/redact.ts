@@ -17,8 +17,8 @@ type Unredacted =
       | 'staying'
       | 'replay'
       | 'resumed'
-      | 'moving'
-      | 'moved'
+      | 'failing-over'
+      | 'failed-over'
     )
 
 export function visibleTo(

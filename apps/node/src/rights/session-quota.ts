@@ -63,7 +63,7 @@ export class QuotaSlot {
     return undefined
   }
 
-  get isSpare(): boolean {
+  get isSide(): boolean {
     return this.#kind === 'spare'
   }
 

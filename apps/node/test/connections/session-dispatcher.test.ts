@@ -41,9 +41,9 @@ test('`closed` is the last event, whatever comes with it or after it', () => {
   const heard: SessionEvent[] = []
   const session = dispatcher.open({ label: 'a' }, (events) => heard.push(...events))
   const closed = { kind: 'closed', reason: 'asked' } as const
-  dispatcher.deliver(session, [{ kind: 'moving' }, closed, { kind: 'moving' }])
-  dispatcher.deliver(session, [{ kind: 'moving' }])
-  expect(heard).toEqual([{ kind: 'moving' }, closed])
+  dispatcher.deliver(session, [{ kind: 'failing-over' }, closed, { kind: 'failing-over' }])
+  dispatcher.deliver(session, [{ kind: 'failing-over' }])
+  expect(heard).toEqual([{ kind: 'failing-over' }, closed])
 })
 
 test('after `closed`, the machine gets only the `close` with which the program confirms it', () => {

@@ -1,7 +1,7 @@
+import { PendingEntries } from '@holdfast/recovery/internal'
 import { describeAwaited } from '@holdfast/session/internal'
 import { expect, test } from 'vitest'
-import { awaitedSessions, SessionWaitWatch } from '../../src/machine/routes/awaited-sessions.ts'
-import { PendingEntries } from '../../src/machine/routes/pending-entries.ts'
+import { awaitedSessions, SessionWaitWatch } from '../../src/machine/status/awaited-sessions.ts'
 import { redactReport } from '../../src/rights/field-rules.ts'
 
 function pendingOf(ids: readonly string[]): PendingEntries {

@@ -44,7 +44,7 @@ export class Program {
   }
 
   get moves(): number {
-    return this.events.filter(({ kind }) => kind === 'moved').length
+    return this.events.filter(({ kind }) => kind === 'failed-over').length
   }
 
   call(call: object): number {
@@ -141,7 +141,7 @@ export class Program {
       this.trustedUntil = Math.max(this.trustedUntil, output.news.at + output.news.forMs)
     else if (output.news.kind !== 'ended') {
       const { kind, at, authorityMs } = output.news
-      this.trustedUntil = Math.max(kind === 'moved' ? 0 : this.trustedUntil, at + authorityMs)
+      this.trustedUntil = Math.max(kind === 'failed-over' ? 0 : this.trustedUntil, at + authorityMs)
     }
   }
 

@@ -5,7 +5,7 @@ const DETAILS: Readonly<Record<LockEnd['reason'], string>> = {
   asked: 'the agent has closed the session',
   'authority-lost': 'the node has lost touch with the majority of its cluster',
   'connection-lost': 'the agent has lost its node, and reached no other in time',
-  continued: 'the session has moved to another connection',
+  continued: 'the session has failed over to another connection',
   'lockspace-left': 'the session has left the lockspace',
   'node-evicted': 'the cluster has evicted the node',
   'node-stopped': 'the node has shut down, and no other took the session over',

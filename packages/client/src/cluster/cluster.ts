@@ -108,7 +108,7 @@ export interface Cluster extends AsyncDisposable {
    */
   order(order: string): Promise<void>
   /**
-   * Registers a callback for the graceful shutdown of the session's node. Calls and locks migrate to another
+   * Registers a callback for the graceful shutdown of the session's node. Calls and locks fail over to another
    * node automatically. If none is reachable, the locks may be lost after `forMs`. Returns a function that
    * removes the callback.
    */
@@ -208,7 +208,7 @@ class ConnectedCluster implements Cluster {
   }
 
   get node(): NodeName | undefined {
-    const { session, observer } = this.#manager.machine.primary
+    const { session, observer } = this.#manager.machine.sessions
     return (session ?? observer)?.opened?.node
   }
 

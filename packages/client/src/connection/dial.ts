@@ -88,7 +88,7 @@ export function createPortOpener(
   signal: AbortSignal | undefined,
   others?: ReadonlyMap<string, string>,
   onFailed?: (error: ConnectError) => void,
-  isMoving?: boolean,
+  isFailover?: boolean,
   seeker?: Seeker,
 ) => Promise<SessionPort> {
   const plain = plainOptions(options, OF_DIAL)
@@ -104,20 +104,20 @@ export function createPortOpener(
   const order = new DialOrder(plain.order === 'random' ? shuffled(given) : given)
   const lastToken = new LastKnown<string>()
   let hasConnected = false
-  return async (signal, tokens = new Map(), ...[onFailed, isMoving = false, seeker]) => {
-    const retryOptions = { patienceMs, isUrgent: hasConnected || isMoving, signal, onFailed }
+  return async (signal, tokens = new Map(), ...[onFailed, isFailover = false, seeker]) => {
+    const retryOptions = { patienceMs, isUrgent: hasConnected || isFailover, signal, onFailed }
     const { port, at, tried } = await dialWithRetries(async () => {
       // A failover cannot wait for a function that reads a file or asks a server.
       const token =
         typeof source === 'function'
-          ? await lastToken[isMoving ? 'get' : 'renew'](() => freshToken(source, signal))
+          ? await lastToken[isFailover ? 'get' : 'renew'](() => freshToken(source, signal))
           : source
-      const mayChange = typeof source === 'function' && (hasConnected || isMoving)
+      const mayChange = typeof source === 'function' && (hasConnected || isFailover)
       // More nodes may be discovered between retries.
       const members = await Promise.resolve(listMembers?.())
       const found = members?.map(({ address }) => address) ?? [...tokens.keys()]
       const tried = order.next(found, seeker?.address)
-      const isUrgent = isMoving
+      const isUrgent = isFailover
       const round = { ...dialing, ...(members && { members }), token, mayChange, tokens, isUrgent }
       const dialed = await dial(tried, round, signal)
       return { ...dialed, tried }

@@ -84,7 +84,7 @@ export class SessionManager implements SessionHost {
     () => this.#clock.now(),
     (at) => {
       this.#alarmAt = undefined
-      this.step(() => this.machine.primary.elapse(at))
+      this.step(() => this.machine.sessions.elapse(at))
     },
   )
   #alarmAt: Instant | undefined
@@ -128,7 +128,7 @@ export class SessionManager implements SessionHost {
 
   /** The session that holds the program's locks, even during a failover. */
   get present(): Session | undefined {
-    const { session } = this.machine.primary
+    const { session } = this.machine.sessions
     return session && this.#drivers.get(session)
   }
 
@@ -159,9 +159,9 @@ export class SessionManager implements SessionHost {
 
   /** A session for queries. It may be on a node that cannot grant, if no other node can. */
   readonly any = (signal?: AbortSignal): Promise<Session> => {
-    const { primary } = this.machine
+    const { sessions } = this.machine
     return this.#until(
-      () => (primary.isObserverOffered ? primary.observer : primary.session),
+      () => (sessions.isObserverOffered ? sessions.observer : sessions.session),
       signal,
     )
   }
@@ -193,14 +193,14 @@ export class SessionManager implements SessionHost {
   }
 
   #want(): void {
-    const { primary, ended } = this.machine
-    if (!ended && !primary.session && !primary.isSearching) this.step(() => primary.want())
+    const { sessions, ended } = this.machine
+    if (!ended && !sessions.session && !sessions.isSearching) this.step(() => sessions.want())
   }
 
   /** The present session, or else the newest one. In the latter case a new one is opened for later calls. */
   last(): Session {
     this.#want()
-    const { session, observer, newest } = this.machine.primary
+    const { session, observer, newest } = this.machine.sessions
     const last = session ?? observer ?? newest
     if (last === undefined) throw new SessionClosedError(this.machine.ended ?? NOT_YET)
     return this.#drivers.get(last) as Session
@@ -324,7 +324,7 @@ export class SessionManager implements SessionHost {
         for (const { call } of lane) call.onNoSession?.(error)
     } else {
       const at = this.machine.deadline()
-      if (at !== this.#alarmAt) this.#alarm.set(at, this.machine.primary.isSearching)
+      if (at !== this.#alarmAt) this.#alarm.set(at, this.machine.sessions.isSearching)
       this.#alarmAt = at
       this.#nextReview?.resolve()
       this.#nextReview = undefined
@@ -335,7 +335,7 @@ export class SessionManager implements SessionHost {
     await this.#dial(this.#closing.signal)
       .then((port) => this.#drive(port))
       .catch((error: unknown) =>
-        this.step((now) => this.machine.primary.onNotDialed({ error }, now)),
+        this.step((now) => this.machine.sessions.onNotDialed({ error }, now)),
       )
   }
 
@@ -371,11 +371,11 @@ export class SessionManager implements SessionHost {
       .catch(() => undefined)
   }
 
-  readonly #dial: DialNext = async (signal, onFailedMove, seeker) => {
+  readonly #dial: DialNext = async (signal, onFailure, seeker) => {
     const { openPort, others } = this.#options
     const onFailed = (error: ConnectError): void => {
       this.failure = error
-      onFailedMove?.()
+      onFailure?.()
     }
     const port = await openPort(signal, others?.tokens, onFailed, seeker !== undefined, seeker)
     this.failure = undefined
@@ -427,7 +427,7 @@ export class SessionManager implements SessionHost {
 
   onNodeLeaving(session: Session, forMs: Millis): void {
     if (session.machine.opened === undefined) return
-    const { newest, observer } = this.machine.primary
+    const { newest, observer } = this.machine.sessions
     void this.learn(session)
     if (session.machine === newest && newest !== observer)
       runAll(this.leavingCallbacks, { node: session.opened.node, forMs }, this)

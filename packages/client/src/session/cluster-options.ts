@@ -12,14 +12,14 @@ export interface ClusterOptions {
   /**
    * Opens a port to a node: for a new session or a failover. The signal aborts the
    * attempt: it is that of `connect`, or aborts when the program closes the cluster. An implementation that
-   * retries reports each failure to `onFailed`. `isMoving` marks a failover, in which a session's locks
+   * retries reports each failure to `onFailed`. `isFailover` marks a failover, in which a session's locks
    * depend on a quick answer. `seeker` describes that session.
    */
   readonly openPort: (
     signal: AbortSignal | undefined,
     others?: ReadonlyMap<string, string>,
     onFailed?: (error: ConnectError) => void,
-    isMoving?: boolean,
+    isFailover?: boolean,
     seeker?: Seeker,
   ) => Promise<SessionPort>
   /**
@@ -61,6 +61,6 @@ export interface ClusterOptions {
 /** A node that leaves the cluster. */
 export interface LeavingNode {
   readonly node: NodeName
-  /** How long the node at least keeps locks that cannot migrate to another node, in ms. */
+  /** How long the node at least keeps locks that cannot fail over to another node, in ms. */
   readonly forMs: Millis
 }

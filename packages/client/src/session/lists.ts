@@ -37,7 +37,7 @@ export async function* pagesOf<What extends keyof Items>(
   }
 }
 
-/** The first page of a list. Sessions move between members, so their list can only be repeated as a whole. */
+/** The first page of a list. Sessions fail over between members, so their list can only be repeated as a whole. */
 async function retryWhilePartial<What extends keyof Items>(
   session: Session,
   query: Query<What>,

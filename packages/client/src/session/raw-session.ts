@@ -43,7 +43,7 @@ export type RawEvent = Exclude<
       | 'opened'
       | 'pong'
       | 'closed'
-      | 'moving'
+      | 'failing-over'
       | 'revoking'
       | 'saved'
       | 'reserved'
@@ -55,7 +55,7 @@ export type RawEvent = Exclude<
       | 'route-lost'
       | 'reopened'
       | 'staying'
-      | 'moved'
+      | 'failed-over'
   }
 >
 

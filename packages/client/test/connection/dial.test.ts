@@ -191,7 +191,7 @@ test.for([
 
 test.each([false, true])(
   'a balancer is dialed again while its first node is silent (in a move: %s)',
-  async (isMoving) => {
+  async (isFailover) => {
     const address = await door().listen()
     const sockets: Socket[] = []
     const balancer = createServer((near) => {
@@ -206,7 +206,7 @@ test.each([false, true])(
     await once(balancer.listen(0, '127.0.0.1'), 'listening')
     const through = `ws://127.0.0.1:${(balancer.address() as AddressInfo).port}`
     const openPort = createPortOpener([through], { token, patienceMs: 0 })
-    ;(await openPort(undefined, undefined, undefined, isMoving)).close('the test is over')
+    ;(await openPort(undefined, undefined, undefined, isFailover)).close('the test is over')
     await expect.poll(() => sockets.every((socket) => socket.destroyed)).toBe(true)
   },
 )

@@ -3,11 +3,11 @@
  * neither a failover nor a takeover has to carry them.
  */
 import type { Instant, Millis } from '@holdfast/primitives'
+import { iterateBounded } from '@holdfast/primitives/internal'
 import type { HeldLock } from '../holder/lock.ts'
 import type { LockRegistry } from '../holder/registry.ts'
 import { type TaskWait, taskLimits } from '../model/task-wait.ts'
 import type { LockVersion, TaskCall, TaskSession } from '../protocol/waits.ts'
-import { iterateBounded } from '../services/bounded-iteration.ts'
 import type { Incremental } from './graph.ts'
 
 /** A report that is not repeated expires, because its withdrawal may have been lost. */

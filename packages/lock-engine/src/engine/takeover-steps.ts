@@ -11,12 +11,12 @@
  */
 
 import type { Instant, NodeId } from '@holdfast/primitives'
+import { chain } from '@holdfast/primitives/internal'
 import { rootOf } from '../model/resource-key.ts'
 import type { EngineView } from '../model/view.ts'
 import { isLoneTransfer, type LoneTransfer } from '../protocol/lone-transfer.ts'
 import { isTransferRecord, type Transfer, type TransferRecord } from '../protocol/transfer.ts'
 import { visitsPerClaim } from '../reclaim/batch-verdicts.ts'
-import { chain } from '../services/bounded-iteration.ts'
 import type { Job } from '../services/long-work.ts'
 import { acceptBatch } from '../takeover/lone-arrivals.ts'
 import { changeTo, lostWithoutLeaving } from '../takeover/rule.ts'

@@ -1,6 +1,7 @@
 /** Helpers for parent and child locks: traversal, release order, and which locks survive as orphans. */
+
+import { chain } from '@holdfast/primitives/internal'
 import { flag, has } from '../model/flags.ts'
-import { chain } from '../services/bounded-iteration.ts'
 import type { Job } from '../services/long-work.ts'
 import type { HeldLock } from './lock.ts'
 

@@ -1,9 +1,10 @@
 /** Which locks block a queued call, and which queued calls a lock blocks. */
+
+import { chain, iterateBounded } from '@holdfast/primitives/internal'
 import { flag, has } from '../model/flags.ts'
 import { isCompatible } from '../model/lock-mode.ts'
 import type { HypotheticalRequest } from '../model/messages.ts'
 import { overlaps } from '../model/range.ts'
-import { chain, iterateBounded } from '../services/bounded-iteration.ts'
 import { haveSameOwner } from './claims.ts'
 import { isBlocking } from './grant-rules.ts'
 import type { MasterCopy, Resource } from './resource.ts'

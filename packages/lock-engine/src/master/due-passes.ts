@@ -1,4 +1,4 @@
-import { iterateBounded } from '../services/bounded-iteration.ts'
+import { iterateBounded } from '@holdfast/primitives/internal'
 import { grantsMax, pass } from './granting.ts'
 import type { MasterServices } from './master-services.ts'
 import type { Freed, Resource } from './resource.ts'

@@ -1,9 +1,10 @@
 /** Shortens the locks of a crowded resource for the filter `first`, so that a reply does not grow with its queues. */
+
+import { chain, iterateBounded } from '@holdfast/primitives/internal'
 import { blockingHolders } from '../master/blockers.ts'
 import type { LockWalk } from '../master/lock-walk.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import { permitLabel } from '../model/permits.ts'
-import { chain, iterateBounded } from '../services/bounded-iteration.ts'
 
 /** A lock as it was when the walk passed it. It stands for others too, so it is listed even if it has ended since. */
 export type Sample = Placed & { readonly alike: number }

@@ -1,6 +1,7 @@
 /** The positions of calls in their queues, for lists of locks. */
+
+import { iterateBounded } from '@holdfast/primitives/internal'
 import type { MasterCopy, Resource } from '../master/resource.ts'
-import { iterateBounded } from '../services/bounded-iteration.ts'
 import { isSample } from './abridge.ts'
 
 /** A longer queue is not counted for each page, because a list of it has thousands of pages. */

@@ -6,6 +6,8 @@
  * locks, so it rechecks `copy.route` each time. Otherwise it could free a PW or EX lock that recovery already
  * freed during a pause, and invalidate the value block of the next holder.
  */
+
+import { chain } from '@holdfast/primitives/internal'
 import { pass } from '../master/granting.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import type { KnownRoute } from '../master/routes.ts'
@@ -13,7 +15,6 @@ import { noteSurvival } from '../master/survival.ts'
 import { flag, has } from '../model/flags.ts'
 import { canWriteValue } from '../model/lock-mode.ts'
 import { invalidated } from '../model/value-block.ts'
-import { chain } from '../services/bounded-iteration.ts'
 import type { Job } from '../services/long-work.ts'
 import type { ReclaimTables } from './tables.ts'
 

@@ -292,8 +292,8 @@ const check = isUnion<SessionEvent>({
   staying: [{}, {}],
   replay: [{}, {}],
   resumed: [{}, {}],
-  moving: [{}, { doubts: isListOf(isUint(), 1_024) }],
-  moved: [{ session: isName, leaseMs: isLease, node: isName }, {}],
+  'failing-over': [{}, { doubts: isListOf(isUint(), 1_024) }],
+  'failed-over': [{ session: isName, leaseMs: isLease, node: isName }, {}],
   revoking: [{ locks: isListOf(isUint(), REVOKED_MAX), detail: isReason }, {}],
   space: [
     { call: isUint(), space: isName, outcome: isWord<SpaceOutcome>({ opened: true, left: true }) },

@@ -6,7 +6,7 @@ export const QUICK_TRIES = 3
 
 /** After the `quick` tries, the pause doubles with each failure: from twice `first`, up to `most`. */
 const BACKOFF = {
-  primary: { first: 40, most: 2_000, quick: 0 },
+  home: { first: 40, most: 2_000, quick: 0 },
   link: { first: 500, most: 60_000, quick: 0 },
   failover: { first: 10, most: 100, quick: QUICK_TRIES as number },
   /** A drained node may keep its sessions for days. */

@@ -428,7 +428,7 @@ export class FailoverManager implements CallSink, LinksContext {
   #onConnectionEnded(end: SessionEnd, now: Instant): void {
     this.conn.lease.end = end
     this.#owner.onNews?.({ kind: 'ended', end })
-    this.#owner.handleEvent({ kind: 'moving' }, now)
+    this.#owner.handleEvent({ kind: 'failing-over' }, now)
   }
 
   // --- failover ------------------------------------------------------------------------------------
@@ -438,7 +438,7 @@ export class FailoverManager implements CallSink, LinksContext {
     if (this.#phase === 'lost' || this.#phase === 'over' || !this.canFailOver) return
     this.#phase = 'lost'
     this.#replay = undefined
-    this.#owner.handleEvent({ kind: 'moving' }, this.#now)
+    this.#owner.handleEvent({ kind: 'failing-over' }, this.#now)
   }
 
   #mayFailOver(now: Instant): boolean {
@@ -562,7 +562,7 @@ export class FailoverManager implements CallSink, LinksContext {
     this.#phase = 'serving'
     this.#shared?.republish()
     const { session, leaseMs, node } = opened
-    this.#owner.handleEvent({ kind: 'moved', session, leaseMs, node }, now)
+    this.#owner.handleEvent({ kind: 'failed-over', session, leaseMs, node }, now)
   }
 
   // --- the end -------------------------------------------------------------------------------------

@@ -43,7 +43,7 @@ export function settle({ unrepeatable }: Ledger): readonly SessionEvent[] {
     const isCertain = isGranted(lock) && lock.rare?.persistent === true && !queued
     ends.push({ ...endedByUnlock(asked.call as LockCall), ...(!isCertain && IN_DOUBT) })
   }
-  return [{ kind: 'moving', doubts }, ...ends]
+  return [{ kind: 'failing-over', doubts }, ...ends]
 }
 
 function endedByUnlock({ kind, call, lock }: LockCall): CompletionEvent {

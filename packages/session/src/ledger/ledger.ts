@@ -190,7 +190,7 @@ export class Ledger {
     else if (event.kind === 'queued') this.#onQueued(event, now)
     else if (event.kind === 'blocking') this.#onBlocking(event)
     else if (event.kind === 'lost') this.#drop(event.lock, LEFT)
-    else if (event.kind === 'moving') for (const call of event.doubts ?? []) this.#doubt(call)
+    else if (event.kind === 'failing-over') for (const call of event.doubts ?? []) this.#doubt(call)
     else if ('call' in event && event.kind !== 'pong') this.#onAnswer(event as Answer)
   }
 

@@ -22,7 +22,7 @@ export interface SessionMachine extends Machine<SessionInput, SessionOutput> {
    * True during a failover, while the session looks for another node or resumes there. `authority` or `ended`
    * follows.
    */
-  readonly isMoving?: boolean
+  readonly isFailingOver?: boolean
   /** True when the session holds no lock, and no call waits. */
   readonly isIdle?: boolean
   /**

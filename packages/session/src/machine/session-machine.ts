@@ -92,7 +92,7 @@ export class RoutedSession {
   ended: SessionEnd | undefined
   #lasts = false
   isLeaving = false
-  /** The part of `isMoving` in which the session has left its node. A node that only leaves still answers. */
+  /** The part of `isFailingOver` in which the session has left its node. A node that only leaves still answers. */
   isBetweenNodes = false
   isCrowded = false
   #pingAt: Instant = 0
@@ -197,7 +197,7 @@ export class RoutedSession {
     return this.#hasAuthority && !this.isLeaving && !this.isBetweenNodes && this.ended === undefined
   }
 
-  get isMoving(): boolean {
+  get isFailingOver(): boolean {
     return this.#lasts && (this.isBetweenNodes || this.isLeaving) && this.ended === undefined
   }
 
@@ -325,7 +325,7 @@ export class RoutedSession {
   }
 
   /**
-   * `moving` and `moved` come from this session's failover manager, or from a port that fails over by itself.
+   * `failing-over` and `failed-over` come from this session's failover manager, or from a port that fails over by itself.
    */
   #onLifecycleEvent(event: SessionEvent, now: Instant): void {
     if (event.kind === 'opened') this.#onOpened(now)
@@ -336,8 +336,8 @@ export class RoutedSession {
     } else if (event.kind === 'staying') {
       this.isLeaving = false
       if (this.canGrant) this.#put({ kind: 'authority' })
-    } else if (event.kind === 'moving') this.#onMoving(event, now)
-    else if (event.kind === 'moved') this.#onMoved({ ...event, kind: 'opened' }, now)
+    } else if (event.kind === 'failing-over') this.#onFailingOver(event, now)
+    else if (event.kind === 'failed-over') this.#onFailedOver({ ...event, kind: 'opened' }, now)
     else if (event.kind === 'closed' && ['revoked', 'refused'].includes(event.reason))
       this.stop(toEnd(event))
     else if (event.kind === 'closed') this.#end(toEnd(event))
@@ -379,7 +379,7 @@ export class RoutedSession {
     )
   }
 
-  #onMoving(event: Event<'moving'>, now: Instant): void {
+  #onFailingOver(event: Event<'failing-over'>, now: Instant): void {
     this.isBetweenNodes = true
     // An embedded session stays at its node, so that still leaves.
     this.isLeaving &&= this.options.isEmbedded === true
@@ -387,7 +387,7 @@ export class RoutedSession {
     this.ledger.onEvent(event, now)
   }
 
-  #onMoved(opened: Opened, now: Instant): void {
+  #onFailedOver(opened: Opened, now: Instant): void {
     this.isBetweenNodes = false
     this.#hasAuthority = true
     if (this.options.isEmbedded) this.isLeaving = this.failover.conn.isLeaving

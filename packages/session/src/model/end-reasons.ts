@@ -6,7 +6,7 @@ export type EndReason =
   | LossReason
   | 'asked'
   | 'refused'
-  /** The session has moved to another connection. No program sees this reason. */
+  /** The session has failed over to another connection. No program sees this reason. */
   | 'continued'
   /** The connection to the node broke, or the node did not answer in time. */
   | 'connection-lost'

@@ -272,7 +272,7 @@ export type SessionEvent =
     }
   /**
    * The node is shutting down gracefully, and will soon grant this session no new locks, except children of
-   * its own. It may end the session after `forMs`: migrate the session, or finish and unlock.
+   * its own. It may end the session after `forMs`: fail over, or finish and unlock.
    */
   | { readonly kind: 'leaving'; readonly forMs: Millis }
   /** Withdraws `leaving`: an operator has ended the drain. From version 9 on. */
@@ -283,7 +283,7 @@ export type SessionEvent =
    */
   | {
       readonly kind: 'closed'
-      /** `continued`: the session has moved to another connection. */
+      /** `continued`: the session has failed over to another connection. */
       readonly reason: LossReason | 'asked' | 'refused' | 'continued'
       /** Human-readable details of the reason. */
       readonly detail?: string

@@ -80,11 +80,11 @@ export type RouteEvent =
   /** Answers `confirm`. Only a client of 0.5.0 waits for it. */
   | { readonly kind: 'replay' }
   | { readonly kind: 'resumed' }
-  /** For the session machine: its calls wait until `moved`. The calls in `doubts` will get no answer. It is present from the `confirm` at the next node. */
-  | { readonly kind: 'moving'; readonly doubts?: readonly number[] }
+  /** For the session machine: its calls wait until `failed-over`. The calls in `doubts` will get no answer. It is present from the `confirm` at the next node. */
+  | { readonly kind: 'failing-over'; readonly doubts?: readonly number[] }
   /** For the session state machine: the session has resumed on this node. */
   | {
-      readonly kind: 'moved'
+      readonly kind: 'failed-over'
       readonly session: string
       readonly leaseMs: Millis
       readonly node: NodeName

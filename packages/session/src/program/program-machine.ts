@@ -29,11 +29,11 @@ interface ProgramOptions {
 export class ProgramMachine {
   readonly outputs: ProgramOutput[] = []
   readonly scheduler: Scheduler = new Scheduler(() => {
-    const { session } = this.primary
+    const { session } = this.sessions
     // A session that fails over does not count, because it gets no new names meanwhile.
     return session !== undefined && !session.isBetweenNodes && session.failover.isCrowded
   })
-  readonly primary: SessionSearch
+  readonly sessions: SessionSearch
   /** Why the program will get no further session. */
   ended: SessionEnd | undefined
   readonly #options: ProgramOptions
@@ -46,15 +46,15 @@ export class ProgramMachine {
 
   constructor(options: ProgramOptions) {
     this.#options = options
-    this.primary = new SessionSearch(this.#search, options.addresses, (output) =>
+    this.sessions = new SessionSearch(this.#search, options.addresses, (output) =>
       this.outputs.push(output),
     )
   }
 
   /** The session for new locks; `undefined` during a failover, and while its node leaves. */
   get current(): RoutedSession | undefined {
-    const { session } = this.primary
-    const isWaiting = session?.isMoving || (session?.isLeaving && this.#options.reconnect)
+    const { session } = this.sessions
+    const isWaiting = session?.isFailingOver || (session?.isLeaving && this.#options.reconnect)
     return isWaiting ? undefined : session
   }
 
@@ -73,7 +73,7 @@ export class ProgramMachine {
 
   /** Answers `chosen`. */
   onPrepared(session: RoutedSession): void {
-    this.primary.onPrepared(session, this.#options.reconnect)
+    this.sessions.onPrepared(session, this.#options.reconnect)
   }
 
   close(): void {
@@ -83,12 +83,12 @@ export class ProgramMachine {
 
   #end(end: SessionEnd): void {
     this.ended = end
-    this.primary.isSearching = false
+    this.sessions.isSearching = false
     this.outputs.push({ kind: 'failed', end })
   }
 
   deadline(): Instant | undefined {
-    return this.primary.deadline()
+    return this.sessions.deadline()
   }
 
   /** Takes each step that is due. Call this at the deadline, and after each input of this machine. */
@@ -106,16 +106,16 @@ export class ProgramMachine {
   }
 
   #reviewSearch(now: Instant): void {
-    const { primary } = this
-    primary.review(now)
+    const { sessions } = this
+    sessions.review(now)
     for (const session of this.#candidates) {
       if (!session.opened && !session.ended) continue
       this.#candidates.delete(session)
-      primary.onCandidate(session, now)
+      sessions.onCandidate(session, now)
     }
-    primary.elapse(now)
-    const isOver = !this.#options.reconnect && !primary.session && !primary.isSearching
+    sessions.elapse(now)
+    const isOver = !this.#options.reconnect && !sessions.session && !sessions.isSearching
     if (isOver && this.ended === undefined)
-      this.#end(primary.newest?.ended ?? { reason: 'connection-lost' })
+      this.#end(sessions.newest?.ended ?? { reason: 'connection-lost' })
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Chooses the primary session, which takes new locks and fails over by itself. Its node must be able to grant. A node
+ * Chooses the current session, which takes new locks and fails over by itself. Its node must be able to grant. A node
  * cannot while it leaves, or before it is a member of a cluster with a quorum.
  *
- *     dial ──► candidate ──► can it grant? ── yes ──► chosen ── lockspaces reopened ──► primary
+ *     dial ──► candidate ──► can it grant? ── yes ──► chosen ── lockspaces reopened ──► current
  *                                 └── no ──► observer: answers queries, and may qualify later
  */
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
@@ -37,8 +37,8 @@ function isTransient({ reason }: SessionEnd): boolean {
 }
 
 /**
- * `enqueue` does not wait for a primary session, so an observer or the chosen session may get a lock. The search must not
- * close such a session: it becomes the primary one, and then fails over like any other.
+ * `enqueue` does not wait for a current session, so an observer or the chosen session may get a lock. The search must not
+ * close such a session: it becomes the current one, and then fails over like any other.
  */
 function qualifies(session: RoutedSession): boolean {
   return session.canGrant || session.ledger.heldCount > 0
@@ -102,7 +102,7 @@ export class SessionSearch {
     if (session !== this.#chosen) return
     this.#chosen = undefined
     // The node may have begun to leave meanwhile.
-    const isWanted = session.canGrant || session.isMoving || isInUse(session)
+    const isWanted = session.canGrant || session.isFailingOver || isInUse(session)
     if (mustGrant && !isWanted) session.stop({ reason: 'asked' })
     else this.session = session
     this.isSearching = this.session === undefined
@@ -163,7 +163,7 @@ export class SessionSearch {
   /** Also a single address may lead to another node next time. */
   #tryNext(now: Instant): void {
     const addresses = this.#addresses()
-    this.#search.onFailed(this, 'primary', now, addresses - 1)
+    this.#search.onFailed(this, 'home', now, addresses - 1)
     const { failures } = this.#search.of(this)
     if (this.observer && !this.isObserverOffered && failures >= addresses)
       this.#offerAt = now + (failures === addresses ? START_MS : 0)

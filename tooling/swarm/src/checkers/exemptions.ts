@@ -144,9 +144,9 @@ export const EXEMPTIONS = {
     'Two writers share a resource',
     ({ hadSeveralWriters }) => hadSeveralWriters,
   ),
-  'nameless-orphan': when<{ hasEndedInMove: boolean }>(
+  'nameless-orphan': when<{ hasEndedInFailover: boolean }>(
     'may show the orphan without the name of its program',
-    ({ hasEndedInMove }) => hasEndedInMove,
+    ({ hasEndedInFailover }) => hasEndedInFailover,
   ),
 
   // --- These apply beforehand, so their counts include cases that would have passed. ---

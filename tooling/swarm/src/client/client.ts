@@ -72,8 +72,8 @@ class VirtualClient implements Client {
     return this.#session?.transport.connection?.node
   }
 
-  get isMoving(): boolean {
-    return this.#session?.transport.isMoving === true
+  get isFailingOver(): boolean {
+    return this.#session?.transport.isFailingOver === true
   }
 
   get #incarnation(): string {
@@ -378,7 +378,7 @@ class VirtualClient implements Client {
   }
 
   #endLocks(): void {
-    this.#table.end(this.#incarnation, this.isMoving)
+    this.#table.end(this.#incarnation, this.isFailingOver)
     this.openCalls.clear()
   }
 

@@ -150,7 +150,7 @@ export interface Client {
   readonly retired: boolean
   readonly node: string | undefined
   /** True during a failover, from the `confirm` until the session resumes. */
-  readonly isMoving: boolean
+  readonly isFailingOver: boolean
   readonly locks: ReadonlyMap<number, ClientLock>
   /** Keyed by call id. */
   readonly openCalls: ReadonlyMap<number, OpenCall>

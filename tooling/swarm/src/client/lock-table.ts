@@ -304,7 +304,7 @@ export class ClientLockTable {
    * Records the end of the session or of the client itself. Persistent locks become orphans, and so do their
    * ancestors. During a failover an observer cannot know which node keeps the orphans.
    */
-  end(incarnation: Incarnation, isMoving: boolean): void {
+  end(incarnation: Incarnation, isFailingOver: boolean): void {
     const { tell, now } = this.#setup
     const at = now()
     const staying = this.#staying()
@@ -319,7 +319,7 @@ export class ClientLockTable {
       if (certain === undefined) tell.onLoss({ at, belief, mode })
       else {
         const former = belief
-        const isCertain = certain && !isMoving
+        const isCertain = certain && !isFailingOver
         tell.onOrphan({ at, belief: orphan, former, certain: isCertain, incarnation })
       }
     }

@@ -37,7 +37,7 @@ export class SessionTransport {
   /** The connection of the current route. Absent when no node has accepted the first one. */
   connection: Connection | undefined
   /** True during a failover, from the `confirm` until the session resumes. */
-  isMoving = false
+  isFailingOver = false
   /** True once the session has ended, and only delivers its `close`. The client may have its next session. */
   isClosing = false
   /** True behind a proxy that lets no failover complete. */
@@ -190,7 +190,7 @@ export class SessionTransport {
     // failover.
     if (random.chance(1, 2)) this.#hangUp(this.#route)
     this.#takeRoute(connection)
-    this.isMoving = true
+    this.isFailingOver = true
     onMoved()
     if (this.connection?.isOpen === false) this.#setup.onRouteCut()
     if (this.breaksMoves) this.cutRoute()

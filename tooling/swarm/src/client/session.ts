@@ -250,7 +250,7 @@ export class VirtualSession {
     if (this.#isOver) return
     if (output.kind === 'ready') this.#isReady = true
     if (output.kind === 'lost') this.#assertMayLose(output.end)
-    if (output.kind === 'rerouted') this.transport.isMoving = false
+    if (output.kind === 'rerouted') this.transport.isFailingOver = false
     this.#checker.hear(output, this)
     this.#setup.hear(output)
   }

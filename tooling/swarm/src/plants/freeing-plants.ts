@@ -1,7 +1,7 @@
 import type { Bug } from './plant.ts'
 
-const routes = 'apps/node/src/machine/routes/routes.ts'
-const grace = 'apps/node/src/machine/routes/reclaim-barrier.ts'
+const routes = 'packages/recovery/src/failover/routes.ts'
+const grace = 'packages/recovery/src/failover/reclaim-barrier.ts'
 const lifetimes = 'apps/node/src/machine/sessions/lifetimes.ts'
 const layer = 'apps/node/src/machine/locks/lock-layer.ts'
 const letGo = "route.isGivenUp && route.phase === 'serving' && !route.hasStartedPoll"
@@ -54,7 +54,7 @@ export const freeingPlants: readonly Bug[] = [
   {
     name: 'round-survives-a-view',
     seed: 2,
-    file: 'apps/node/src/machine/routes/broadcast-rounds.ts',
+    file: 'packages/recovery/src/failover/broadcast-rounds.ts',
     find: 'return this.#restartUpTo(this.#lastAsk)',
     replace: `for (const [ask, round] of [...this.#byAsk]) {
       const lost = [...round.waitsFor].filter((id) => !members.includes(id))

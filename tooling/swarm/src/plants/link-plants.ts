@@ -3,7 +3,7 @@ import type { Bug } from './plant.ts'
 const order = 'packages/session/src/ledger/scheduler.ts'
 const links = 'packages/session/src/links/links.ts'
 const failover = 'packages/session/src/failover/failover.ts'
-const routes = 'apps/node/src/machine/routes/routes.ts'
+const routes = 'packages/recovery/src/failover/routes.ts'
 const party = 'packages/session/src/links/deadlock-party.ts'
 const joint = 'packages/lock-engine/src/deadlock/joint-parties.ts'
 
@@ -51,14 +51,14 @@ const ofLinks: readonly Bug[] = [
     name: 'link-polls-once',
     seed: 955000109,
     file: routes,
-    find: "if (route.home !== undefined) this.rounds.begin('roll-call'",
-    replace: "if (false) this.rounds.begin('roll-call'",
+    find: 'if (route.home !== undefined) this.rounds.begin(POLL',
+    replace: 'if (false) this.rounds.begin(POLL',
     note: "Z4: a member answers a link's only poll, and the client then attaches there",
   },
   {
     name: 'home-ignores-lost-host',
     seed: 4,
-    file: 'apps/node/src/machine/routes/route-links.ts',
+    file: 'packages/recovery/src/failover/route-links.ts',
     find: 'this.#lose(route, now) // Z5',
     replace: 'return',
     note: "Z5: the names of a link's dead node open before the session has failed over",

@@ -2,7 +2,7 @@ import type { Bug } from './plant.ts'
 
 const routeCalls = 'apps/node/src/machine/sessions/route-calls.ts'
 const pings = 'apps/node/src/machine/sessions/pings.ts'
-const routes = 'apps/node/src/machine/routes/routes.ts'
+const routes = 'packages/recovery/src/failover/routes.ts'
 const holder = 'packages/lock-engine/src/reclaim/holder-reclaims.ts'
 const openTree = 'packages/lock-engine/src/reclaim/open-tree.ts'
 const masterRoutes = 'packages/lock-engine/src/master/routes.ts'
@@ -115,7 +115,7 @@ export const movePlants: readonly Bug[] = [
     name: 'move-before-confirm',
     file: routeCalls,
     find: 'routes.limit.begin(route, now)',
-    replace: "routes.rounds.begin('move', route, () => {})",
+    replace: 'routes.rounds.begin(FAILOVER, route, () => {})',
     note: 'an attach ends the last route, on which the client may still rely',
     schedule: 'broken-moves',
   },
@@ -182,9 +182,9 @@ export const movePlants: readonly Bug[] = [
   },
   {
     name: 'replay-before-all-answer',
-    file: 'apps/node/src/machine/routes/broadcast-rounds.ts',
+    file: 'packages/recovery/src/failover/broadcast-rounds.ts',
     find: 'round.waitsFor.size > 0',
-    replace: "(round.what !== 'move' && round.waitsFor.size > 0)",
+    replace: '(round.what !== FAILOVER && round.waitsFor.size > 0)',
     note: 'the replay begins while the last node still has its records',
     schedule: 'broken-moves',
   },

@@ -25,7 +25,7 @@ export const recoveryPlants: readonly Bug[] = [
     replace: '',
     also: [
       {
-        file: 'apps/node/src/machine/routes/routes.ts',
+        file: 'packages/recovery/src/failover/routes.ts',
         find: 'else if (epoch !== this.#view?.epoch) return',
         replace: "else if (epoch !== this.#view?.epoch && message.kind !== 'reclaims-done') return",
       },

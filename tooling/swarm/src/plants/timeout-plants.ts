@@ -1,10 +1,10 @@
 import type { Bug, Edit } from './plant.ts'
 
-const barrier = 'apps/node/src/machine/routes/reclaim-barrier.ts'
-const registrations = 'apps/node/src/machine/routes/registrations.ts'
-const registry = 'apps/node/src/machine/routes/session-registry.ts'
-const rounds = 'apps/node/src/machine/routes/broadcast-rounds.ts'
-const routes = 'apps/node/src/machine/routes/routes.ts'
+const barrier = 'packages/recovery/src/failover/reclaim-barrier.ts'
+const registrations = 'packages/recovery/src/failover/registrations.ts'
+const registry = 'packages/recovery/src/failover/session-registry.ts'
+const rounds = 'packages/recovery/src/failover/broadcast-rounds.ts'
+const routes = 'packages/recovery/src/failover/routes.ts'
 const extensions = 'apps/node/src/machine/sessions/lease-extensions.ts'
 const pings = 'apps/node/src/machine/sessions/pings.ts'
 const disk = 'apps/node/src/machine/restart/saved-sessions.ts'
@@ -111,7 +111,7 @@ export const timeoutPlants: readonly Bug[] = [
     name: 'move-adds-no-entry',
     file: registry,
     find: 'member !== undefined && entry !== undefined',
-    replace: "member !== undefined && entry !== undefined && what !== 'move'",
+    replace: 'member !== undefined && entry !== undefined && what !== FAILOVER',
     note: 'after a failover no member knows the session',
     schedule: 'silent-after-move',
   },
@@ -120,7 +120,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: registry,
     find: 'one.route >= route\n',
     replace: 'one.route === route\n',
-    note: 'a late `move` removes the entry of the current route',
+    note: 'a late failover removes the entry of the current route',
     schedule: 'moves-overtake',
   },
   {
@@ -237,7 +237,7 @@ export const timeoutPlants: readonly Bug[] = [
   },
   {
     name: 'absent-node-counts-as-clean',
-    file: 'apps/node/src/machine/routes/session-registry.ts',
+    file: 'packages/recovery/src/failover/session-registry.ts',
     find: '? view.lastId :',
     replace: '? view.members.length :',
     note: 'the clean shutdowns of the members suffice',
@@ -245,7 +245,7 @@ export const timeoutPlants: readonly Bug[] = [
   },
   {
     name: 'clean-shutdown-ignored',
-    file: 'apps/node/src/machine/routes/session-registry.ts',
+    file: 'packages/recovery/src/failover/session-registry.ts',
     find: 'this.#uncleanCount === 0',
     replace: 'false',
     note: 'a restart after a clean shutdown waits for unknown sessions',
@@ -253,7 +253,7 @@ export const timeoutPlants: readonly Bug[] = [
   },
   {
     name: 'registered-despite-the-note',
-    file: 'apps/node/src/machine/routes/routes.ts',
+    file: 'packages/recovery/src/failover/routes.ts',
     find: '!this.#node.note.stands // T8',
     replace: 'true',
     note: 'a client relies on an extension while each disk notes that there is none',
@@ -277,7 +277,7 @@ export const timeoutPlants: readonly Bug[] = [
   },
   {
     name: 'note-of-the-store-ignored',
-    file: 'apps/node/src/machine/routes/session-registry.ts',
+    file: 'packages/recovery/src/failover/session-registry.ts',
     find: 'view.store?.noExtensions === true // T8',
     replace: 'false',
     note: 'a restart waits for unknown sessions, although no client ever had an extension',

@@ -26,7 +26,7 @@ interface ObservedTraffic {
   /** How many moves its sessions have begun. */
   moves: number
   /** True from a `confirm` of the session until `resumed`. */
-  isMoving: boolean
+  isFailingOver: boolean
   /** True from the handshake of a session until the next `pong`. */
   isOpening?: boolean
   /** The secret of its newest session. */
@@ -54,7 +54,7 @@ export class Process {
     moves: 0,
     unregisteredGrants: new Map(),
     queuedAt: new Map(),
-    isMoving: false,
+    isFailingOver: false,
     requesters: new Map(),
   }
   /** Distinguishes the successive processes of one program. */

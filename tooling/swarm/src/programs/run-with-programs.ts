@@ -97,8 +97,11 @@ async function assertOrphans(
   const missing = new Set(expectedOrphans.keys())
   for await (const { resource, program } of cluster.locks({ scope: 'cluster' })) {
     const { name } = resource
-    const hasEndedInMove = expectedOrphans.get(name)?.observed.isMoving === true
-    if (name.endsWith(` of ${program?.name}`) || isExempt('nameless-orphan', { hasEndedInMove }))
+    const hasEndedInFailover = expectedOrphans.get(name)?.observed.isFailingOver === true
+    if (
+      name.endsWith(` of ${program?.name}`) ||
+      isExempt('nameless-orphan', { hasEndedInFailover })
+    )
       missing.delete(name)
   }
   if (missing.size === 0) return

@@ -228,17 +228,17 @@ export class Socket implements Channel {
     const last = this.#sockets.leases.get(this.secret)
     if (last !== undefined) this.#lease.keep(last, performance.now() + leaseMs)
     this.#sockets.leases.set(this.secret, this.#lease)
-    this.#noteMoving(true)
+    this.#noteFailover(true)
     this.process.observed.move.resolve()
     // An earlier session may still fail over to deliver its `close`.
     if (hasLedger || this.secret === this.process.observed.secret)
       this.process.observed.onConfirm?.(this.#lease.until)
   }
 
-  #noteMoving(isMoving: boolean): void {
+  #noteFailover(isFailingOver: boolean): void {
     // The failover that delivers a `close` resumes without the session's locks.
-    if (this.#hasSentClose && !isMoving) return
-    this.process.observed.isMoving = isMoving
+    if (this.#hasSentClose && !isFailingOver) return
+    this.process.observed.isFailingOver = isFailingOver
   }
 
   /** The client library never pauses reading. */
@@ -306,7 +306,7 @@ export class Socket implements Channel {
   #read(): void {
     const events = this.#events === undefined ? [] : this.#unread.splice(0)
     if (events.length === 0) return
-    if (events.some(({ kind }) => kind === 'resumed')) this.#noteMoving(false)
+    if (events.some(({ kind }) => kind === 'resumed')) this.#noteFailover(false)
     if (events.some(({ kind }) => kind === 'pong')) this.process.observed.isOpening = false
     if (this.#framesLeft === 0) {
       this.cut(undefined)

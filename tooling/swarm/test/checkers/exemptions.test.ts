@@ -32,8 +32,8 @@ test('each exemption quotes a limit of the manual', () => {
 test('the summary counts the uses in all worlds, and lists unused exemptions, too', () => {
   const [sum, world] = [createCounts(), createCounts()]
   const isExempt = createExemptions(world.exemptions)
-  expect(isExempt('nameless-orphan', { hasEndedInMove: true })).toBe(true)
-  expect(isExempt('nameless-orphan', { hasEndedInMove: false })).toBe(false)
+  expect(isExempt('nameless-orphan', { hasEndedInFailover: true })).toBe(true)
+  expect(isExempt('nameless-orphan', { hasEndedInFailover: false })).toBe(false)
   addCounts(sum, world)
   addCounts(sum, world)
   const summary = reportLines(sum, 2, { realMs: 1, cpuMs: 1, programs: true }).join('\n')

@@ -50,8 +50,8 @@ export const matrix: Readonly<Record<string, Allowance>> = {
     testing: ['simulator', 'recovery'],
   },
   'packages/recovery': {
-    workspace: ['primitives'],
-    typesOnly: ['membership', 'lock-engine'],
+    workspace: ['primitives', 'membership'],
+    typesOnly: ['lock-engine'],
     registry: [],
     testing: ['simulator'],
   },

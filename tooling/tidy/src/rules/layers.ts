@@ -56,7 +56,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
   'apps/node/src/machine': [
     ['model'],
     ['peers'],
-    ['routes', 'reservations'],
+    ['reservations'],
     ['sessions', 'locks', 'status'],
     ['operators', 'restart'],
     ['shutdown'],

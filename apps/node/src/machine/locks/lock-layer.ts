@@ -46,16 +46,16 @@ import {
   type RecoveryOutput,
   transferRecordsMax,
 } from '@holdfast/recovery'
+import type { Routes } from '@holdfast/recovery/internal'
 import { LINK_LIMITS } from '@holdfast/transport/link'
 import { nameOf, toRecoveryView } from '../model/engine-view.ts'
 import type { Outbox } from '../peers/outbox.ts'
 import { CONGESTION_THRESHOLD, PeerLinks } from '../peers/peer-links.ts'
+import { isRouteMessage } from '../peers/route-checks.ts'
 import type { VoterLog } from '../reservations/log/voter-log.ts'
 import { isReservationMessage } from '../reservations/messages.ts'
 import type { PersistentLocks } from '../reservations/persistent-locks.ts'
 import { Reservations } from '../reservations/reservations.ts'
-import { isRouteMessage } from '../routes/route-messages.ts'
-import type { Routes } from '../routes/routes.ts'
 
 /** A transferred record costs about as much as eight calls. */
 const TRANSFER_COST = 8 * transferRecordsMax

@@ -64,8 +64,3 @@ export function nameOf(view: View | undefined, id: NodeId): NodeName {
 export function isAlone(view: View | undefined, self: NodeName): boolean {
   return view !== undefined && [...view.members, ...view.voters].every(({ node }) => node === self)
 }
-
-/** True for a voter whose cluster has never had another member. Its data directory takes the place of peers. */
-export function hasAlwaysBeenAlone(view: View | undefined): boolean {
-  return view?.lastId === 1 && view.store === undefined
-}

@@ -13,6 +13,7 @@ import { writeResource } from '@holdfast/lock-engine/internal/script'
 import type { View } from '@holdfast/membership'
 import type { Instant, NodeId, NodeName } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
+import type { RouteTable } from '@holdfast/recovery/internal'
 import type { SessionEvent } from '@holdfast/session'
 import {
   type LockName,
@@ -32,7 +33,6 @@ import {
   type SessionProgram,
 } from '../peers/admin-rpc.ts'
 import type { Outbox } from '../peers/outbox.ts'
-import type { RouteTable } from '../routes/route-table.ts'
 import type { AdminCall, SessionQuery } from '../sessions/manager-context.ts'
 import type { Revocation } from '../sessions/revocations.ts'
 import type { SessionManager } from '../sessions/session-manager.ts'
@@ -170,7 +170,7 @@ export class AdminHandler {
       this.#notify(session, { kind: 'report', call, sessions: [], partial: true })
       return
     }
-    // The sessions of a member that has gone may have moved to one that is listed already.
+    // The sessions of a member that has gone may have failed over to one that is listed already.
     const hasGap = isAlone || (cursor.member !== 0 && cursor.member !== member.id)
     const lastListed = member.id === cursor.member ? cursor.session : 0
     const question = { kind: 'sessions', after: lastListed } as const

@@ -1,9 +1,9 @@
 /** Counts the locks of a session's links in its report. The reports call the links `branches`. */
 import type { LockEngine } from '@holdfast/lock-engine'
 import type { NodeName } from '@holdfast/primitives'
+import type { RouteTable } from '@holdfast/recovery/internal'
 import type { SessionReport } from '@holdfast/session/internal'
 import { LINKS_PER_MESSAGE, type LinkFacts } from '../peers/admin-rpc.ts'
-import type { RouteTable } from '../routes/route-table.ts'
 
 /** This node's links of the sessions with these ids. */
 export function linksHere(

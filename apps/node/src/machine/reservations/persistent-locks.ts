@@ -41,7 +41,7 @@ interface Context {
   session(session: number): OpenSession | undefined
   programOf(session: number): OpenSession['program'] | undefined
   /** True while the session fails over, and repeats its calls. */
-  isMoving(session: number): boolean
+  isFailingOver(session: number): boolean
   notify(session: number, event: EngineEvent, now: Instant): void
 }
 
@@ -133,7 +133,11 @@ export class PersistentLocks {
     const { claim, parent } = engine.reserved.backingOf(session, call.lock) ?? {}
     const needsRoom = persists && claim !== undefined && (call.kind === 'convert' || !wasBacked)
     // The previous node may have executed a repeated call.
-    if (needsRoom && !this.#node.isMoving(session) && !reservations.hasRoomFor(this.#itemOf(claim)))
+    if (
+      needsRoom &&
+      !this.#node.isFailingOver(session) &&
+      !reservations.hasRoomFor(this.#itemOf(claim))
+    )
       return refusalOf(call, reservations.whyFull, 'quota')
     this.#stateOf(open).watched.set(call.call, { call, claim, parent })
     return undefined

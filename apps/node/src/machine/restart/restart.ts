@@ -3,9 +3,9 @@
  * for the design.
  */
 import { earliestOf, type Instant } from '@holdfast/primitives'
+import { isUnfinished, type Route } from '@holdfast/recovery/internal'
 import type { NodeInput } from '../model/inputs.ts'
 import type { NodeMachineOptions } from '../model/options.ts'
-import { isUnfinished, type Route } from '../routes/route-table.ts'
 import { type RestartParts, Restoring } from './restoring.ts'
 import { WRITE_THE_LIST, WRITE_TO_ERASE, WRITE_TO_SAVE, WRITE_TO_SHRINK } from './saved-record.ts'
 import { SavedSessions } from './saved-sessions.ts'

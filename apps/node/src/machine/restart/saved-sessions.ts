@@ -7,7 +7,7 @@
  * the write, the next incarnation would grant the client's locks again without waiting for it.
  */
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
-import type { Extension, Route } from '../routes/route-table.ts'
+import type { Extension, Route } from '@holdfast/recovery/internal'
 import type { RestartParts, Restoring } from './restoring.ts'
 import { WRITE_THE_LIST } from './saved-record.ts'
 

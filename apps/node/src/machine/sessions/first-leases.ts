@@ -8,12 +8,11 @@
  */
 import { leaseMs, type Membership } from '@holdfast/membership'
 import type { Instant, NodeName } from '@holdfast/primitives'
+import type { ReclaimBarrier, Route } from '@holdfast/recovery/internal'
+import { longestWaitMs } from '@holdfast/recovery/internal'
 import { isAlone } from '../model/engine-view.ts'
-import type { ReclaimBarrier } from '../routes/reclaim-barrier.ts'
-import type { Route } from '../routes/route-table.ts'
-import { longestWaitMs } from '../routes/session-registry.ts'
 
-/** The part of a healthy node's shortest lease in which a client still notices a failure, and moves. */
+/** The part of a healthy node's shortest lease in which a client still notices a failure, and fails over. */
 const ENOUGH_PART = 3 / 4
 const ROUNDING_MS = 1
 
@@ -31,7 +30,7 @@ export class FirstLeases {
     this.#self = self
   }
 
-  /** Call this only while the node has a lease. A session that moves compares the offer with the lease that it has. */
+  /** Call this only while the node has a lease. A session that fails over compares the offer with the lease that it has. */
   admits(route: Route, now: Instant): boolean {
     if (route.number > 1 || this.#admitted.has(route)) return true
     const { timing, view } = this.#membership

@@ -6,8 +6,8 @@
  */
 import { extensionMs, outlastMs } from '@holdfast/membership/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
-import { hasAlwaysBeenAlone } from '../model/engine-view.ts'
-import type { Extension, Route } from '../routes/route-table.ts'
+import type { Extension, Route } from '@holdfast/recovery/internal'
+import { hasAlwaysBeenAlone } from '@holdfast/recovery/internal'
 import type { SessionManagerContext } from './manager-context.ts'
 import type { OpenSession, Sessions } from './sessions.ts'
 
@@ -25,7 +25,7 @@ export class LeaseExtensions {
     const { self, membership, routes, authorityMs, outbox } = this.#context
     const { registrations } = routes
     const known = registrations.of(route)
-    // During a `move` a client of 0.5.0 counts offers at once, so none may outlast the entry that it carries.
+    // During a failover a client of 0.5.0 counts offers at once, so none may outlast the entry that it carries.
     const mostMs = known?.isComplete === false ? known.entry.waitMs : Infinity
     const waitMs = Math.min(this.#waitMs(askedMs), mostMs)
     const keptMs = this.#keptMs(route, now)

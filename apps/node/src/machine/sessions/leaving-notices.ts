@@ -2,12 +2,13 @@
  * Decides when each session is notified that its node is shutting down or drained, and when its new lock
  * requests start being refused.
  */
-import { iterateBounded } from '@holdfast/lock-engine/internal'
+
 import type { Instant, Millis } from '@holdfast/primitives'
+import { iterateBounded } from '@holdfast/primitives/internal'
 import type { SessionNumber } from '../model/inputs.ts'
 
 /**
- * A session that can migrate still gets new locks for this long after the notice, so that calls in flight do
+ * A session that can fail over still gets new locks for this long after the notice, so that calls in flight do
  * not fail.
  */
 const NOTICE_PERIOD_MS: Millis = 1_000
@@ -15,7 +16,7 @@ const NOTICE_PERIOD_MS: Millis = 1_000
 const BATCH_SIZE = 100
 
 export interface LeavingContext {
-  /** True for a session that can move to another node. */
+  /** True for a session that can fail over. */
   lasts(session: SessionNumber): boolean
   /** False while the notice would harm the session. */
   isReady(session: SessionNumber, now: Instant): boolean

@@ -11,8 +11,8 @@
  */
 import type { Instant, Millis } from '@holdfast/primitives'
 import { earliestOf } from '@holdfast/primitives'
+import { type Extension, isUnfinished, type Route } from '@holdfast/recovery/internal'
 import type { SessionNumber } from '../model/inputs.ts'
-import { type Extension, isUnfinished } from '../routes/route-table.ts'
 import { shortenForDrift } from './client-clocks.ts'
 import { EndedSessions } from './ended-sessions.ts'
 import { FirstLeases } from './first-leases.ts'
@@ -26,6 +26,8 @@ export class Lifetimes {
   readonly extensions: LeaseExtensions
   /** When the last base lease of any session expires. */
   baseUntil: Instant = -Infinity
+  /** Why the node has ended the session of each route. */
+  readonly #endedFor = new WeakMap<Route, CloseReason>()
   readonly #context: SessionManagerContext
   readonly #sessions: Sessions
   readonly #mayGrantLease: RouteCalls['mayGrantLease']
@@ -143,8 +145,8 @@ export class Lifetimes {
     // A session lease expires at the client just before the node's own lease does. The client then closes.
     const { membership } = this.#context
     if (membership.leaseRemaining(now) < membership.timing.promiseMs / 4)
-      this.countLost(session, 'authority-lost')
-    else if (isLoss) this.countLost(session, 'session-expired')
+      this.#countLost(session, 'authority-lost')
+    else if (isLoss) this.#countLost(session, 'session-expired')
     this.#context.outbox.notify(session, { kind: 'closed', reason: 'asked' })
     this.#freeAt(session, now)
   }
@@ -251,8 +253,8 @@ export class Lifetimes {
     const detailField = detail === undefined ? {} : { detail }
     // The locks of a route are lost only if no other route has taken them by the time that they are freed.
     const route = this.#context.routes.table.get(session)
-    if (route === undefined) this.countLost(session, reason)
-    else route.endedFor = reason
+    if (route === undefined) this.#countLost(session, reason)
+    else this.#endedFor.set(route, reason)
     this.#end(session)
     this.#context.outbox.notify(session, { kind: 'closed', reason, ...detailField })
     this.#freeAt(session, this.#leases.until(session) ?? now)
@@ -266,15 +268,20 @@ export class Lifetimes {
     const { routes, membership } = this.#context
     for (const route of routes.table.ofId(id)) {
       const isLate = now >= route.extendedUntil - (2 / 3) * membership.timing.promiseMs
-      if (!isLate || route.extendedUntil <= route.baseUntil || route.endedFor !== 'authority-lost')
-        continue
-      this.countLost(route.session, route.endedFor)
-      delete route.endedFor
+      const isExtended = route.extendedUntil > route.baseUntil
+      if (isLate && isExtended && this.#endedFor.get(route) === 'authority-lost')
+        this.reportLoss(route)
     }
   }
 
-  countLost(session: SessionNumber, why: CloseReason | undefined): void {
-    if (why === undefined) return
+  /** Counts the locks that the route still has as lost, if the node has ended its session. */
+  reportLoss(route: Route): void {
+    const why = this.#endedFor.get(route)
+    this.#endedFor.delete(route)
+    if (why !== undefined) this.#countLost(route.session, why)
+  }
+
+  #countLost(session: SessionNumber, why: CloseReason): void {
     const { held: count } = this.#context.engine.countsOf(session)
     if (count > 0) this.#context.outbox.observe({ kind: 'locks-lost', why, count })
   }

@@ -3,13 +3,11 @@ import type { LockEngine } from '@holdfast/lock-engine'
 import type { EngineCall } from '@holdfast/lock-engine/internal'
 import type { Membership } from '@holdfast/membership'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import type { Extension, ExtensionNote, Route, Routes } from '@holdfast/recovery/internal'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import type { SessionNumber } from '../model/inputs.ts'
 import type { HostLimits, NodeLimits } from '../model/options.ts'
 import type { Outbox } from '../peers/outbox.ts'
-import type { ExtensionNote } from '../routes/extension-note.ts'
-import type { Extension, Route } from '../routes/route-table.ts'
-import type { Routes } from '../routes/routes.ts'
 
 export type SessionQuery = Extract<SessionCall, { readonly kind: 'query' }>
 /** Admin calls that change state. */
@@ -32,7 +30,7 @@ export interface SessionManagerContext {
   readonly membership: Membership
   readonly idOf: ((secret: string) => string) | undefined
   /** False while a leaving node should first hand its trees over, so that no replay keeps them closed. */
-  mayMove(now: Instant): boolean
+  mayFailOver(now: Instant): boolean
   /**
    * True while a saved session of the previous incarnation has not returned. It has no other node, so it must
    * be accepted even during shutdown. But not after the drain period: nothing is saved then, and its lease would run out.

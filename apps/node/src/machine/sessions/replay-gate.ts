@@ -1,5 +1,5 @@
 /**
- * Holds back a replay until every member has dropped the session's earlier routes (P3 in `../routes/routes.ts`).
+ * Holds back a replay until every member has dropped the session's earlier routes (P3 in recovery's `routes.ts`).
  * Only its beginning passes: the lockspaces, and the list of locks, which the engine merely notes.
  */
 import type { EngineInput } from '@holdfast/lock-engine'

@@ -11,12 +11,12 @@
 
 import type { EngineInput, LockEngine } from '@holdfast/lock-engine'
 import type { Instant } from '@holdfast/primitives'
+import type { Routes } from '@holdfast/recovery/internal'
 import type { SessionCall } from '@holdfast/session'
 import { REVOKED_MAX } from '@holdfast/session/internal'
 import type { SessionNumber } from '../model/inputs.ts'
 import type { AdminRequest } from '../peers/admin-rpc.ts'
 import type { Outbox } from '../peers/outbox.ts'
-import type { Routes } from '../routes/routes.ts'
 
 export type Revocation = Extract<AdminRequest, { readonly kind: 'revoke' }>
 export type GiveUp = Extract<SessionCall, { readonly kind: 'give-up' }>
@@ -72,7 +72,7 @@ export class Revocations {
       return undefined
     }
     if ((this.#sessionManager.routes.table.get(session)?.phase ?? 'serving') !== 'serving')
-      return 'the session is moving: try again'
+      return 'the session is failing over: try again'
     const locks = engine.subtreeOf(session, lock)
     if (locks.length === 0) return 'the session has no such lock any more'
     if (locks.length > REVOKED_MAX)

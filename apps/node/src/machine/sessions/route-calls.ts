@@ -2,17 +2,17 @@
  * Handles the calls that establish a route (a session's attachment to one node), and decides which other
  * calls each phase allows.
  *
- * Invariant (P1 in `../routes/routes.ts`): a route serves only once every ledger entry announced in `confirm`
+ * Invariant (P1 in recovery's `routes.ts`): a route serves only once every ledger entry announced in `confirm`
  * has been reclaimed or given up. Serving earlier would let the old route's poll complete, and free a lock
  * that the client still relies on.
  */
 import type { EngineOutput, LockEngine } from '@holdfast/lock-engine'
 import type { Instant, Millis } from '@holdfast/primitives'
+import type { Route } from '@holdfast/recovery/internal'
+import { FAILOVER, type Routes } from '@holdfast/recovery/internal'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { offerIn, REVOKED_MAX } from '@holdfast/session/internal'
 import type { SessionNumber } from '../model/inputs.ts'
-import type { Route } from '../routes/route-table.ts'
-import type { Routes } from '../routes/routes.ts'
 import type { ReplayGate, RouteInput } from './replay-gate.ts'
 import type { OpenSession } from './sessions.ts'
 
@@ -62,7 +62,7 @@ export class RouteCalls {
     else if (open.ofMember !== undefined)
       error = 'the program of another member can only open a link'
     else if (call.kind === 'ticket') this.#onHandshake(open, call, now)
-    else if (call.kind === 'spare') open.isSpare = open.id === undefined && !open.hasCalled
+    else if (call.kind === 'spare') open.isSide = open.id === undefined && !open.hasCalled
     else if (call.kind === 'attach') error = this.#attach(open, call, now)
     else if (call.kind === 'confirm' && route?.phase === 'attached') this.#confirm(route, call, now)
     else if (call.kind !== 'confirm' && route?.phase === 'replaying')
@@ -142,7 +142,7 @@ export class RouteCalls {
     const here = routes.table.ofId(id).reduce((sum, one) => sum + engine.sizeOf(one.session), 0)
     if (!engine.hasRoomFor(locks - here))
       return `node ${self} has no capacity for ${locks} more locks`
-    Object.assign(open, { id, isSpare: false })
+    Object.assign(open, { id, isSide: false })
     const route = routes.table.add({ session, id, number, phase: 'attached' }, now)
     routes.limit.begin(route, now)
     this.#sessionManager.notify(session, {
@@ -165,7 +165,7 @@ export class RouteCalls {
     if (replays) gate.close(session) // P3
     // C2: the round ends the earlier routes and their entries, on whose lease the client still relies.
     routes.awaitLease(route, leaseMs > 0 ? now + onOwnClock(leaseMs) : -Infinity, () =>
-      routes.registrations.runRound('move', route, () => gate.open(session)),
+      routes.registrations.runRound(FAILOVER, route, () => gate.open(session)),
     )
     // A ping that has overtaken this call has left its entry for that round.
     if (route.awaitedLease && routes.registrations.of(route))

@@ -70,15 +70,15 @@ export class SessionManager {
     })
     this.routeCalls = this.#createRouteCalls()
     this.notices = new LeavingNotices({
-      lasts: (session) => this.#canMigrate(session),
+      lasts: (session) => this.#canFailOver(session),
       isReady: (session, now) =>
-        !context.awaitsSessions() && (!this.#canMigrate(session) || context.mayMove(now)),
+        !context.awaitsSessions() && (!this.#canFailOver(session) || context.mayFailOver(now)),
       notify: (session, now) =>
         this.notify(session, { kind: 'leaving', forMs: this.#leavesIn(now) ?? 0 }, now),
     })
   }
 
-  #canMigrate(session: SessionNumber): boolean {
+  #canFailOver(session: SessionNumber): boolean {
     return this.isRemote(session) && this.#context.routes.table.get(session) !== undefined
   }
 
@@ -157,10 +157,10 @@ export class SessionManager {
     const { engine, routes, outbox } = this.#context
     if (this.#leavesIn(now) !== undefined) return
     this.notices.end()
-    for (const { session, isEmbedded, isSpare } of [...this.#sessions.values()]) {
+    for (const { session, isEmbedded, isSide } of [...this.#sessions.values()]) {
       const isInUse = engine.sizeOf(session) > 0 || routes.table.get(session)?.links.length
       const detail = 'the node takes new locks again: connect anew'
-      if (isInUse || isEmbedded || isSpare) outbox.notify(session, { kind: 'staying' })
+      if (isInUse || isEmbedded || isSide) outbox.notify(session, { kind: 'staying' })
       else this.lifetimes.endByNode(session, 'node-stopped', now, detail)
     }
   }
@@ -262,9 +262,9 @@ export class SessionManager {
     return this.#context.routes.table.get(open.session)?.home === undefined && this.#isInUse(open)
   }
 
-  #isInUse({ session, isSpare, refusal }: OpenSession): boolean {
+  #isInUse({ session, isSide, refusal }: OpenSession): boolean {
     if (refusal !== undefined) return false
-    return !isSpare && this.#context.routes.table.get(session)?.phase !== 'attached'
+    return !isSide && this.#context.routes.table.get(session)?.phase !== 'attached'
   }
 
   /** The sessions whose `idOf` has this prefix. Includes disconnected ones, which may be failing over. */
@@ -325,7 +325,8 @@ export class SessionManager {
     this.#gate.passNext(session)
     const { engine, routes } = this.#context
     if (call === undefined) {
-      this.lifetimes.countLost(session, routes.table.get(session)?.endedFor)
+      const route = routes.table.get(session)
+      if (route !== undefined) this.lifetimes.reportLoss(route)
       engine.handle({ kind: 'session-closed', session }, now)
       routes.onFreed(session)
     } else if (call.kind === 'give-up') this.revocations.onGivenUp(session, call, now)
@@ -364,7 +365,7 @@ export class SessionManager {
     const isUnwelcome =
       isNewWork(call) && this.#leavesIn(now) !== undefined && !this.notices.isServed(session, now)
     if (!this.routeCalls.takesCalls(session, now)) {
-      outbox.notify(session, refusalOf(call, 'the session is moving: wait for `resumed`'))
+      outbox.notify(session, refusalOf(call, 'the session is failing over: wait for `resumed`'))
     } else if (isTooLate && this.#context.routes.table.get(session) !== undefined) return
     else if (isTooLate || isUnwelcome) {
       const state = this.#isDrained ? 'drained' : 'leaving the cluster'

@@ -27,7 +27,7 @@ export interface OpenSession {
   /** Stable for the session's lifetime. Absent until the handshake. */
   id: string | undefined
   /** True for a connection that has said that it has no session of its own. */
-  isSpare: boolean
+  isSide: boolean
   /** Why the node takes no new session. Set until the first call shows what the connection is for. */
   refusal?: string | undefined
   /** These two are as in the input `session-opened`. */
@@ -83,7 +83,7 @@ export class Sessions {
       pingedAt: now,
       block: undefined,
       id: undefined,
-      isSpare: false,
+      isSide: false,
       hasCalled: false,
       ...links,
     }

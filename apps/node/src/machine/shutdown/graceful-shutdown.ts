@@ -10,6 +10,7 @@
 
 import type { Membership } from '@holdfast/membership'
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
+import type { Route, Routes } from '@holdfast/recovery/internal'
 import { TIMEOUT_MS_MAX } from '@holdfast/session/internal'
 import type { LockLayer } from '../locks/lock-layer.ts'
 import { isAlone, othersStay } from '../model/engine-view.ts'
@@ -17,8 +18,6 @@ import type { NodeInput, SessionNumber } from '../model/inputs.ts'
 import type { AdminHandler } from '../operators/admin-handler.ts'
 import type { Outbox } from '../peers/outbox.ts'
 import type { Saving } from '../restart/saving.ts'
-import type { Route } from '../routes/route-table.ts'
-import type { Routes } from '../routes/routes.ts'
 import type { SessionManager } from '../sessions/session-manager.ts'
 import { longestSessionLeaseMs, ShutdownDeadlines } from './shutdown-deadlines.ts'
 
@@ -73,10 +72,10 @@ export class GracefulShutdown {
   }
 
   /**
-   * True when sessions should migrate. A replay before the trees have new masters would keep those trees
+   * True when sessions should fail over. A replay before the trees have new masters would keep those trees
    * closed.
    */
-  mayMove(now: Instant): boolean {
+  mayFailOver(now: Instant): boolean {
     const { self, membership } = this.#node
     return (
       !this.times.underWay ||

@@ -8,7 +8,7 @@
  * The node leaves once the new masters have opened its trees and its sessions have no locks. The wait has two
  * phases:
  *
- * 1. The drain period, in which sessions finish or migrate. It restarts while locks are still migrating, for
+ * 1. The drain period, in which sessions finish or fail over. It restarts while locks still change nodes, for
  *    up to a minute. While a program may yet fail over, it lasts as long as the shutdown's time limit allows.
  * 2. At most the longest session lease, or the drain period if that is longer. The leases on the remaining
  *    locks expire meanwhile.
@@ -24,12 +24,12 @@ import type { Epoch, Instant, Millis } from '@holdfast/primitives'
 /** The default drain period, as a fraction of `nodeLeaseMs`. */
 const DRAIN_FRACTION = 7 / 12
 /**
- * Caps that default: long enough for a distant client to migrate, short enough for a daemon to exit within
+ * Caps that default: long enough for a distant client to fail over, short enough for a daemon to exit within
  * its usual 5 s.
  */
 const DRAIN_MS_MAX: Millis = 3_500
 /**
- * Session leases extend to this multiple of the drain period, so that a migration can still start at its very
+ * Session leases extend to this multiple of the drain period, so that a failover can still start at its very
  * end.
  */
 const LEASE_DRAIN_FACTOR = 4 / 3
@@ -153,7 +153,7 @@ export class ShutdownDeadlines {
 
   /**
    * Restarts an elapsed drain period if locks migrated during its second half, and returns true if so. That
-   * half bridges the gap between remastering resources and migrating sessions.
+   * half bridges the gap between remastering resources and the failover of sessions.
    */
   prolong(isMoving: boolean, now: Instant): boolean {
     if (isMoving) this.#movedAt = now

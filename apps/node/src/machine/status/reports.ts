@@ -11,6 +11,7 @@ import {
 } from '@holdfast/membership/internal'
 import type { Instant, NodeName } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
+import type { PendingEntries } from '@holdfast/recovery/internal'
 import type {
   Impairment,
   LockReport,
@@ -22,8 +23,7 @@ import type {
 import { nameOf } from '../model/engine-view.ts'
 import type { NodeMachineOptions } from '../model/options.ts'
 import type { NodeFact } from '../model/outputs.ts'
-import { awaitedSessions } from '../routes/awaited-sessions.ts'
-import type { PendingEntries } from '../routes/pending-entries.ts'
+import { awaitedSessions } from './awaited-sessions.ts'
 import type { DialResults } from './dial-results.ts'
 import type { Releases } from './releases.ts'
 import { troubleOf } from './trouble.ts'

@@ -51,7 +51,7 @@ export const clientsCloseInMoves: Schedule = inRounds({
 function closeMovers(stage: Stage): void {
   const { world, random } = stage
   for (const { client } of world.workingClients)
-    if (client.isMoving && random.chance(1, 20)) client.later(0, () => client.close())
+    if (client.isFailingOver && random.chance(1, 20)) client.later(0, () => client.close())
   stage.after(POLL_MS, () => closeMovers(stage))
 }
 

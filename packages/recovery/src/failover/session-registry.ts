@@ -11,9 +11,9 @@
 import type { View } from '@holdfast/membership'
 import { extensionMs, outlastMs, type ViewMember } from '@holdfast/membership/internal'
 import type { Instant, Millis, NodeId } from '@holdfast/primitives'
-import { hasAlwaysBeenAlone } from '../model/engine-view.ts'
 import { isInGrace, PendingEntries } from './pending-entries.ts'
 import {
+  FAILOVER,
   LIST_ENTRIES_MAX,
   type RegistryEntry,
   type RegistryList,
@@ -35,6 +35,11 @@ const UNKNOWN = { id: '', route: 0, node: '' }
 /** Stands for the clients of nodes of 0.5.0 with a grace period, which are in no registry. */
 const IN_GRACE = { ...UNKNOWN, route: 1 }
 
+/** True for a voter whose cluster has never had another member. Its data directory takes the place of peers. */
+export function hasAlwaysBeenAlone(view: View | undefined): boolean {
+  return view?.lastId === 1 && view.store === undefined
+}
+
 /** The longest wait of an entry. 0 in a view that needs no registry. */
 export function longestWaitMs(view: View): Millis {
   if (hasAlwaysBeenAlone(view)) return 0
@@ -54,8 +59,8 @@ export class SessionRegistry {
   #hasInformedList = false
   /** How many of all nodes that the cluster has ever had may have left an unknown session behind. */
   #uncleanCount = 0
-  /** The highest `move` of each session that has overtaken a list. */
-  readonly #moved = new Map<string, number>()
+  /** The highest failover of each session that has overtaken a list. */
+  readonly #failedOver = new Map<string, number>()
 
   /** True when no former member's extension can be valid. */
   get isSettled(): boolean {
@@ -81,7 +86,7 @@ export class SessionRegistry {
     const leftBehind = this.#setMembers(members)
     this.#listsDue = members.length
     this.#hasInformedList = false
-    this.#moved.clear()
+    this.#failedOver.clear()
     // A bootstrap has waited for the leases of any earlier cluster.
     this.isInformed ||= members.length === 0 || self.joined === 1
     this.isInformed ||= view.store?.noExtensions === true // T8
@@ -132,7 +137,8 @@ export class SessionRegistry {
   onList(from: NodeId, { own, pending, isInformed, isClean, isLast }: RegistryList): void {
     const member = this.#members.get(from)
     if (member?.listed === undefined) return
-    const isCurrent = ({ id, route }: RegistryEntry): boolean => route >= (this.#moved.get(id) ?? 0)
+    const isCurrent = ({ id, route }: RegistryEntry): boolean =>
+      route >= (this.#failedOver.get(id) ?? 0)
     for (const entry of own.filter(isCurrent)) add(member.listed, entry)
     if (!this.isInformed) for (const entry of pending.filter(isCurrent)) this.pending.add(entry) // T6
     if (!isLast) return
@@ -145,21 +151,21 @@ export class SessionRegistry {
     if (!this.#hasInformedList) this.#awaitUnknown()
     if (this.#uncleanCount === 0) this.pending.filter(UNKNOWN.id, isInGrace) // T8
     this.isInformed = true
-    this.#moved.clear()
+    this.#failedOver.clear()
   }
 
-  /** A `move` adds its entry and removes those of lower routes in one step (T5). */
+  /** A failover adds its entry and removes those of lower routes in one step (T5). */
   onAsk(from: NodeId, { what, id, route, entry }: RouteAsk): void {
     const member = this.#members.get(from)
     if (member !== undefined && entry !== undefined) add(member.entries, entry)
-    if (what !== 'move') return
+    if (what !== FAILOVER) return
     const stays = (one: RegistryEntry): boolean => one.route >= route
     for (const { entries, listed } of this.#members.values()) {
       filter(entries, id, stays)
       filter(listed, id, stays)
     }
     this.pending.filter(id, (one) => stays(one.entry))
-    if (this.#listsDue > 0) this.#moved.set(id, Math.max(route, this.#moved.get(id) ?? 0))
+    if (this.#listsDue > 0) this.#failedOver.set(id, Math.max(route, this.#failedOver.get(id) ?? 0))
   }
 
   onUnregister(from: NodeId, id: string, route: number): void {

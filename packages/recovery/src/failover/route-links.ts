@@ -14,14 +14,13 @@
  */
 import type { View } from '@holdfast/membership'
 import type { Incarnation, Instant } from '@holdfast/primitives'
-import type { SessionNumber } from '../model/inputs.ts'
 import type { Route } from './route-table.ts'
 
 export interface RouteLinksContext {
   /** Tells the client to fail over. */
-  onRouteLost(session: SessionNumber): void
+  onRouteLost(session: number): void
   /** Ends a link's session here, which begins its poll. */
-  endLink(session: SessionNumber, now: Instant): void
+  endLink(session: number, now: Instant): void
 }
 
 export class RouteLinks {

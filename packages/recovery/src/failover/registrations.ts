@@ -7,7 +7,7 @@
  */
 import type { Instant } from '@holdfast/primitives'
 import type { BroadcastRounds } from './broadcast-rounds.ts'
-import type { RegistryEntry, RouteMessage } from './route-messages.ts'
+import type { FAILOVER, RegistryEntry, RouteMessage } from './route-messages.ts'
 import type { Route } from './route-table.ts'
 
 interface Registration {
@@ -37,14 +37,14 @@ export class Registrations {
     )
   }
 
-  /** An unconfirmed route needs no round of its own, because its `move` will carry the entry. */
+  /** An unconfirmed route needs no round of its own, because its failover will carry the entry. */
   begin(route: Route, entry: RegistryEntry, onEnd: () => void): void {
     this.#byRoute.set(route, { entry, onEnd, isComplete: false })
     if (route.phase !== 'attached') this.runRound('register', route)
   }
 
   /** Runs a round that completes the route's present registration, if it has one. */
-  runRound(what: 'register' | 'move', route: Route, onEnd?: () => void): void {
+  runRound(what: 'register' | typeof FAILOVER, route: Route, onEnd?: () => void): void {
     const registration = this.#byRoute.get(route)
     this.#rounds.begin(what, route, () => {
       if (registration !== undefined && registration === this.#byRoute.get(route)) {

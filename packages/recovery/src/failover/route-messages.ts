@@ -2,20 +2,11 @@
  * Peer messages for session failover. All except `route-ban`, `route-progress` and `route-unregister` are valid only in
  * the view in which they were sent. Those about the registry are sent only under a session timeout.
  */
-import { ORDERED_PROMISE_MAX } from '@holdfast/membership'
 import type { Millis, NodeName } from '@holdfast/primitives'
-import {
-  type Check,
-  hasShape,
-  isFlag,
-  isListOf,
-  isOpenUnion,
-  isText,
-  isUint,
-  isWord,
-} from '@holdfast/primitives/internal'
-import type { Program } from '@holdfast/session/internal'
-import { isProgram } from '../peers/admin-rpc.ts'
+
+/** The names of two rounds on the wire. */
+export const FAILOVER = 'move'
+export const POLL = 'roll-call'
 
 /** A route whose lease may outlast that of its node by `waitMs`. */
 export interface RegistryEntry {
@@ -24,7 +15,7 @@ export interface RegistryEntry {
   readonly waitMs: Millis
   /** These two only name the session to operators. */
   readonly node: NodeName
-  readonly program?: Program
+  readonly program?: { readonly name: string }
 }
 
 /** The most entries in each field of one `registry-list`. */
@@ -51,12 +42,12 @@ export interface RouteAsk {
    * When the member responds:
    *
    * - `register`: at once.
-   * - `move`: once it has dropped its lock records for the session's earlier routes.
-   * - `roll-call`, the poll before locks are freed: once its grace has elapsed and it has no unfinished route
+   * - `FAILOVER`: once it has dropped its lock records for the session's earlier routes.
+   * - `POLL`, before locks are freed: once its grace has elapsed and it has no unfinished route
    *   with a higher number.
    */
-  readonly what: 'register' | 'move' | 'roll-call'
-  /** With `register` and `move`: the entry that the member adds to its registry. */
+  readonly what: 'register' | typeof FAILOVER | typeof POLL
+  /** With `register` and `FAILOVER`: the entry that the member adds to its registry. */
   readonly entry?: RegistryEntry
   readonly id: string
   readonly route: number
@@ -76,35 +67,3 @@ export type RouteMessage =
    * forgotten.
    */
   | { readonly kind: 'reclaims-done' }
-
-const [number, id] = [isUint(), isText(64)]
-const isEntry = hasShape<RegistryEntry>(
-  { id, route: number, waitMs: isUint(2 * ORDERED_PROMISE_MAX), node: isText(255) },
-  { program: isProgram },
-)
-const entries = isListOf(isEntry, LIST_ENTRIES_MAX)
-
-const isMessage: Check<RouteMessage> = isOpenUnion<RouteMessage>({
-  'route-ask': [
-    {
-      ask: number,
-      what: isWord<RouteAsk['what']>({ register: true, move: true, 'roll-call': true }),
-      id,
-      route: number,
-    },
-    { entry: isEntry },
-  ],
-  'registry-list': [
-    { own: entries, pending: entries, isInformed: isFlag, isClean: isFlag, isLast: isFlag },
-    {},
-  ],
-  'route-unregister': [{ id, route: number }, {}],
-  'route-answer': [{ ask: number }, {}],
-  'route-progress': [{ id, entries: number }, {}],
-  'route-ban': [{ id, detail: isText(2_048) }, {}],
-  'reclaims-done': [{}, {}],
-})
-
-export function isRouteMessage(value: unknown): value is RouteMessage {
-  return isMessage(value)
-}

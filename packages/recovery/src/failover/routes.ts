@@ -1,14 +1,14 @@
 /**
  * The node's side of session failover, and of freeing an ended session's locks. A route is a session's
- * attachment to one node. `packages/session/docs/failover.md` has the rules and the proof; `route-calls.ts`
- * handles the client's calls.
+ * attachment to one node. `packages/session/docs/failover.md` has the rules and the proof; the node's
+ * `route-calls.ts` handles the client's calls.
  *
  * Invariants:
  *
  * - P1: A route is unfinished from its attach until the masters have every lock of the client's ledger under
  *   that route's number.
- * - P2: A route's locks are freed only after the client's `close`, or after a poll of all members
- *   (`roll-call`). The poll starts once the client can no longer rely on this route's lease.
+ * - P2: A route's locks are freed only after the client's `close`, or after a poll of all members.
+ *   The poll starts once the client can no longer rely on this route's lease.
  * - P3: A replay takes effect only when no member has lock records of an earlier route, so no node reports a lock
  *   that has since been released.
  * - P4: By then each call of an earlier route that could leave an orphan has reached its master. A master forgets a
@@ -18,21 +18,24 @@
  * reclaims still in flight. If n1 freed the locks when the lease it granted expired, they could get a second
  * holder. So n2 withholds its poll response until the new route has finished.
  */
-import { defaultLimits } from '@holdfast/lock-engine'
-import { iterateBounded } from '@holdfast/lock-engine/internal'
+
 import type { View } from '@holdfast/membership'
 import type { Epoch, Instant, Millis, NodeId } from '@holdfast/primitives'
-import { Fifo } from '@holdfast/primitives/internal'
-import type { SessionNumber } from '../model/inputs.ts'
-import type { NodeFact } from '../model/outputs.ts'
-import { SessionWaitWatch } from './awaited-sessions.ts'
+import { Fifo, iterateBounded } from '@holdfast/primitives/internal'
 import { BroadcastRounds } from './broadcast-rounds.ts'
 import type { ExtensionNote } from './extension-note.ts'
 import { FAILOVER_MS_MAX, FailoverTimeout } from './failover-timeout.ts'
+import type { PendingEntries } from './pending-entries.ts'
 import { ReclaimBarrier, type ReclaimBarrierContext } from './reclaim-barrier.ts'
 import { Registrations } from './registrations.ts'
 import { RouteLinks, type RouteLinksContext } from './route-links.ts'
-import type { RegistryList, RouteAsk, RouteMessage } from './route-messages.ts'
+import {
+  FAILOVER,
+  POLL,
+  type RegistryList,
+  type RouteAsk,
+  type RouteMessage,
+} from './route-messages.ts'
 import { type Route, RouteTable } from './route-table.ts'
 import { longestWaitMs, SessionRegistry } from './session-registry.ts'
 
@@ -40,12 +43,15 @@ export interface RoutesContext extends ReclaimBarrierContext, RouteLinksContext 
   readonly self: string
   readonly note: ExtensionNote
   send(to: NodeId, message: RouteMessage, now: Instant): void
-  observe(fact: NodeFact): void
+  /** The most locks that a session can have. */
+  readonly locksPerSessionMax: number
+  /** Called in each step, so that the node can tell operators of a long wait. */
+  watchPending(pending: PendingEntries, now: Instant): void
   /** Ends the session here, and has the engine forget its locks. */
-  replace(session: SessionNumber): void
+  replace(session: number): void
   /** Has the engine free the locks of the session. */
-  free(session: SessionNumber): void
-  revoke(session: SessionNumber, detail: string, now: Instant): void
+  free(session: number): void
+  revoke(session: number, detail: string, now: Instant): void
 }
 
 interface PendingRequest {
@@ -57,9 +63,9 @@ interface PendingRequest {
 
 /** Ban duration. No client keeps trying to fail over for longer than this after its last lease expires. */
 const BAN_MS: Millis = 60_000
-const TOO_SLOW = `the session has not finished its move to another connection within ${FAILOVER_MS_MAX / 1_000} s`
-/** A route reports its progress after each so many entries, up to the most locks that a session can have. */
-const PROGRESS = { step: 8_192, most: defaultLimits.locksPerSessionMax }
+const TOO_SLOW = `the session has not finished its failover within ${FAILOVER_MS_MAX / 1_000} s`
+/** A route reports its progress after each so many entries. */
+const PROGRESS_STEP = 8_192
 const BANS_MAX = 10_000
 /** The most messages, and the most steps of passes, in one call of `work`. */
 const BATCH_SIZE = 200
@@ -86,7 +92,6 @@ export class Routes {
   /** Requests that this node has not answered yet, by session id. */
   readonly #pendingRequests = new Map<string, readonly PendingRequest[]>()
   readonly #bans = new Map<string, { readonly detail: string; readonly until: Instant }>()
-  readonly #waitWatch = new SessionWaitWatch()
   #openPolls = 0
   /** True when a message to this node itself may have settled the registry, after the barrier last looked. */
   #hasUnwatchedChange = false
@@ -110,8 +115,8 @@ export class Routes {
 
   /** The client has delivered further entries. The nodes of its earlier routes time the failover, too. */
   onEntries(route: Route, count: number): void {
-    route.delivered = Math.min(route.delivered + count, PROGRESS.most)
-    if (route.delivered < route.progress + PROGRESS.step) return
+    route.delivered = Math.min(route.delivered + count, this.#node.locksPerSessionMax)
+    if (route.delivered < route.progress + PROGRESS_STEP) return
     route.progress = route.delivered
     this.#reportProgress(route)
   }
@@ -128,13 +133,13 @@ export class Routes {
    * Called when the client no longer relies on this route's lease. Returns true if its locks may be freed
    * immediately; otherwise starts the poll.
    */
-  onLeaseEnded(session: SessionNumber): boolean {
+  onLeaseEnded(session: number): boolean {
     const route = this.table.get(session)
     if (route === undefined) return true
     const isClosed = route.isGivenUp && route.phase === 'serving' && !route.hasStartedPoll // P2
     if (!isClosed) this.#startPoll(route)
     // The `close` on a link may have been lost.
-    else if (route.links.length > 0) this.rounds.begin('roll-call', route, () => undefined)
+    else if (route.links.length > 0) this.rounds.begin(POLL, route, () => undefined)
     return isClosed
   }
 
@@ -157,14 +162,14 @@ export class Routes {
     this.#openPolls += 1
     // Z4: the client may still rely on a link's route, and attach at a member that has answered. So a first round only
     // waits until the route is over.
-    if (route.home !== undefined) this.rounds.begin('roll-call', route, () => this.#poll(route))
+    if (route.home !== undefined) this.rounds.begin(POLL, route, () => this.#poll(route))
     else this.#poll(route)
   }
 
   #poll(route: Route): void {
     // Once this route's lease has caught up, the client relies on no lower route. This poll then covers those, too.
     const passed = route.phase === 'attached' || route.awaitedLease ? 0 : route.number
-    this.rounds.begin('roll-call', route, () => {
+    this.rounds.begin(POLL, route, () => {
       this.#openPolls -= 1
       this.#node.free(route.session)
       const lower = this.table.ofId(route.id).filter(({ number }) => number < passed)
@@ -178,7 +183,7 @@ export class Routes {
   }
 
   /** The engine has dropped its records of a replaced route. */
-  onForgotten(session: SessionNumber, mayLeaveOrphan: boolean): void {
+  onForgotten(session: number, mayLeaveOrphan: boolean): void {
     const route = this.table.get(session)
     if (route === undefined) return
     const release = (): void => {
@@ -191,7 +196,7 @@ export class Routes {
   }
 
   /** The engine has closed the session. */
-  onFreed(session: SessionNumber): void {
+  onFreed(session: number): void {
     const route = this.table.get(session)
     if (route === undefined) return
     this.registrations.end(route) // T3
@@ -293,8 +298,7 @@ export class Routes {
       this.limit.setGraceElapsed(true, now)
       this.#passes.push(this.#answerAllDue(), this.rounds.resumePolls())
     }
-    const wait = this.#waitWatch.check(this.registry.pending, now)
-    if (wait !== undefined) this.#node.observe(wait)
+    this.#node.watchPending(this.registry.pending, now)
     const overdue = this.limit.takeOverdue(now)
     if (overdue !== undefined) this.ban(overdue.id, TOO_SLOW)
     let sent = 0
@@ -336,9 +340,9 @@ export class Routes {
     const { what, id, entry } = request.message
     if (entry !== undefined) this.#node.note.eraseOnDisk()
     this.registry.onAsk(request.from, request.message)
-    for (const route of what === 'roll-call' ? this.table.ofId(id) : [])
+    for (const route of what === POLL ? this.table.ofId(id) : [])
       if (route.number === request.message.route) this.links.onPoll(route, now)
-    for (const route of what === 'move' ? this.#earlier(request) : []) {
+    for (const route of what === FAILOVER ? this.#earlier(request) : []) {
       if (route.phase === 'replaced') continue
       if (route.phase === 'serving') this.limit.begin(route, now)
       route.phase = 'replaced'
@@ -373,7 +377,7 @@ export class Routes {
     // A flush has no entry, and so leaves the note on the disk.
     if (what === 'register' && entry === undefined) return true
     if (what === 'register') return request.own === undefined || !this.#node.note.stands // T8
-    if (what === 'move')
+    if (what === FAILOVER)
       return this.#earlier(request).every(
         ({ phase, hasRecords }) => phase !== 'replaced' || !hasRecords,
       ) // P3

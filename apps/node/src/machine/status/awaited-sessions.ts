@@ -1,8 +1,8 @@
 /** Tells operators which sessions of former members a recovery waits for. */
 import type { Instant, Millis } from '@holdfast/primitives'
+import type { PendingEntries } from '@holdfast/recovery/internal'
 import type { AwaitedSessions } from '@holdfast/session/internal'
 import type { NodeFact } from '../model/outputs.ts'
-import type { PendingEntries } from './pending-entries.ts'
 
 const LISTED_MAX = 16
 /** Running clients fail over sooner, so a routine restart logs nothing. */

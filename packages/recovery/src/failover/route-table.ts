@@ -2,13 +2,13 @@
  * This node's routes. A route is a session's attachment to one node; each failover creates one with a higher
  * number. It is tracked from `attach` until the engine has freed or forgotten its locks.
  */
-import { iterateBounded } from '@holdfast/lock-engine/internal'
+
 import type { Incarnation, Instant, Millis } from '@holdfast/primitives'
-import type { SessionEvent } from '@holdfast/session'
-import type { SessionNumber } from '../model/inputs.ts'
+import { iterateBounded } from '@holdfast/primitives/internal'
 
 export interface Route {
-  readonly session: SessionNumber
+  /** The number of the session at this node. */
+  readonly session: number
   readonly id: string
   readonly number: number
   /** Only a link has this: the incarnation of the route's home. A link has the number of its route, and no lease. */
@@ -54,8 +54,6 @@ export interface Route {
   /** When the last base lease expires, and the last extension. */
   baseUntil: Instant
   extendedUntil: Instant
-  /** Why the node has ended the session here. */
-  endedFor?: Extract<SessionEvent, { readonly kind: 'closed' }>['reason']
 }
 
 /** An extended lease of a route. */
@@ -74,10 +72,10 @@ export function isUnfinished({ phase, isLost }: Route): boolean {
 }
 
 export class RouteTable {
-  readonly #bySession = new Map<SessionNumber, Route>()
+  readonly #bySession = new Map<number, Route>()
   readonly #byId = new Map<string, readonly Route[]>()
 
-  get(session: SessionNumber): Route | undefined {
+  get(session: number): Route | undefined {
     return this.#bySession.get(session)
   }
 

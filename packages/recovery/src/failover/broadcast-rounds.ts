@@ -1,7 +1,7 @@
 /**
  * Broadcast rounds for session failover. A round sends a request to every member, including this node, and
- * completes when all have responded. `route-messages.ts` describes the three kinds: `register`, `move` and the
- * poll (`roll-call`). A `flush` only waits for the links, and travels as a `register` without an entry.
+ * completes when all have responded. `route-messages.ts` describes the three kinds: `register`, the failover
+ * and the poll. A `flush` only waits for the links, and travels as a `register` without an entry.
  *
  * Invariant: a round needs responses from all members of one view, so a view change restarts it. Only a poll
  * that a higher route's poll has covered ends early (`endPolls`).
@@ -10,9 +10,16 @@
  * n3. If the old view's responses sufficed, n1 would free locks that the client is still reclaiming under a
  * lease from n3. A quorum is not enough either: only n3 knows of the attach.
  */
-import { iterateBounded } from '@holdfast/lock-engine/internal'
+
 import type { NodeId } from '@holdfast/primitives'
-import type { RegistryEntry, RouteAsk, RouteMessage } from './route-messages.ts'
+import { iterateBounded } from '@holdfast/primitives/internal'
+import {
+  FAILOVER,
+  POLL,
+  type RegistryEntry,
+  type RouteAsk,
+  type RouteMessage,
+} from './route-messages.ts'
 import type { Route } from './route-table.ts'
 
 interface Round {
@@ -53,9 +60,9 @@ export class BroadcastRounds {
     round.waitsFor = new Set(this.#members)
     // Only this node may know of the route that replaced this one. A member that answered now could accept the
     // client afterwards, under that route's extension (T4).
-    round.isDeferred = what === 'roll-call' && !this.#node.mayPoll()
+    round.isDeferred = what === POLL && !this.#node.mayPoll()
     if (round.isDeferred) return
-    const hasEntry = round.what === 'register' || round.what === 'move'
+    const hasEntry = round.what === 'register' || round.what === FAILOVER
     const entry = hasEntry ? this.#node.entryOf(route) : undefined
     const request = {
       ask,
@@ -94,7 +101,7 @@ export class BroadcastRounds {
   /** Completes the polls of these routes without waiting for responses. */
   endPolls(routes: ReadonlySet<Route>): void {
     for (const [ask, { what, route, onEnd }] of routes.size > 0 ? this.#byAsk : []) {
-      if (what === 'roll-call' && routes.has(route) && this.#byAsk.delete(ask)) onEnd()
+      if (what === POLL && routes.has(route) && this.#byAsk.delete(ask)) onEnd()
     }
   }
 

@@ -27,7 +27,7 @@ test('a saved world is the world of its seed', async () => {
 
 test('a world goes on after a lost lock, so that a later violation can show', async () => {
   const world = { seed: 1, programs: true, schedule: 'rolling-restarts', keepsTiming: true }
-  const [{ failures, counts }] = await play([world], 'session-cannot-move')
+  const [{ failures, counts }] = await play([world], 'session-cannot-fail-over')
   expect(failures[0].kind).toBe('lost-lock')
   expect(counts.simulatedMs).toBeGreaterThan(failures[0].at + 10_000)
 })

@@ -39,12 +39,12 @@ export interface Checker {
   /** A conversion or an unlock failed, and the client uses the lock as before the call. */
   onKept?(fact: KeptFact): void
   /** The lock's session has failed over, so its lease now depends on a new route. */
-  onMoved?(fact: KeptFact): void
+  onFailover?(fact: KeptFact): void
   /** A session fails over with a lock that was granted in this mode, even if its unlock is in flight. */
   onReclaim?(belief: Belief, mode: LockMode): void
   onRoute?(fact: RouteFact): void
   /** A session has failed over while its program's event loop was blocked. */
-  onBlockedMove?(): void
+  onBlockedFailover?(): void
   onForgotten?(fact: ForgottenFact): void
   onSettled?(fact: SettledFact): void
   /** From now on the client uses the lock only in the mode of the belief. */

@@ -45,7 +45,7 @@ export function createCompatibleGrants(): Checker {
     name: NAME,
     onGrant: compare,
     onKept: compare,
-    onMoved: compare,
+    onFailover: compare,
     onOrphan,
     onOrphanConfirmed: onOrphan,
   }

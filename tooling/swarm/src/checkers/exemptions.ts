@@ -63,7 +63,7 @@ export const EXEMPTIONS = {
     'That long after the grant, the lock is',
     ({ message }) => message.includes('longer than its maxHoldMs'),
   ),
-  'moved-without-right': when<{ reason: string; wasDenied: boolean }>(
+  'failed-over-without-right': when<{ reason: string; wasDenied: boolean }>(
     'those locks are lost, with the reason `revoked`',
     ({ reason, wasDenied }) => reason === 'revoked' && wasDenied,
   ),
@@ -72,7 +72,7 @@ export const EXEMPTIONS = {
     ({ detail, reopenings }) =>
       detail.includes('open with other attributes') && reopenings.isAbandonedAndRefused,
   ),
-  'moved-through-lost-view': when<{ detail: string; awaitsLostView?(): boolean }>(
+  'failed-over-through-lost-view': when<{ detail: string; awaitsLostView?(): boolean }>(
     'still lists a lock that was unlocked on the other side',
     ({ detail, awaitsLostView }) =>
       detail.startsWith('no master has') && awaitsLostView?.() === true,
@@ -124,9 +124,9 @@ export const EXEMPTIONS = {
     ({ mayLose, failedBeforeQueued, mayHaveLostSession }) =>
       mayLose !== 'nothing' && (failedBeforeQueued || mayHaveLostSession),
   ),
-  'moved-before-queued': when<{ hasMoved: boolean }>(
+  'failed-over-before-queued': when<{ hasFailedOver: boolean }>(
     'before the client has learned its queue position',
-    ({ hasMoved }) => hasMoved,
+    ({ hasFailedOver }) => hasFailedOver,
   ),
   'request-ended-unheard': when<{ mayHaveEnded: boolean; deadlocksSince: number }>(
     'but the reply was lost',

@@ -58,7 +58,7 @@ export function createKeptPlaces(isExempt: IsExempt = createExemptions()): Check
       if (isExempt('request-ended-unheard', { ...request, deadlocksSince })) return
       throw new Violation(
         NAME,
-        `request ${event.call} of session ${session} lost its place in the move to ${process.node}`,
+        `request ${event.call} of session ${session} lost its place in the failover to ${process.node}`,
       )
     },
   }

@@ -54,7 +54,10 @@ export function createRouteSteps(): Checker {
       if (event.kind !== 'closed') return
       if (event.reason === 'revoked') revokers.set(route.secret, process)
       if (event.reason !== 'continued' || routes.isReplaced(session)) return
-      throw new Violation(NAME, `${process.node} ended session ${session}, which has not moved on`)
+      throw new Violation(
+        NAME,
+        `${process.node} ended session ${session}, which has not failed over`,
+      )
     },
   }
 }

@@ -19,7 +19,7 @@ const SEEDS = {
 /** Too few random worlds have these for an average. Each must happen in the corpus. */
 const RARE_COUNTS = [
   'demotions',
-  'blockedMoves',
+  'blockedFailovers',
   'reclaimedAdopted',
   'expiredEntries',
   'forbiddenCalls',

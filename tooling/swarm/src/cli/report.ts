@@ -11,7 +11,7 @@ const floors: Floors = {
   faults: 3,
   viewChanges: 2,
   simulatedMs: 6_000,
-  moves: 1,
+  failovers: 1,
   reclaimedLocks: 1,
 }
 /** When every world runs one script, only the script decides about faults. */
@@ -27,7 +27,7 @@ const floorsOfCalls: Floors = {
   timeouts: 0.2,
   alternates: 0.2,
   subtrees: 0.5,
-  movedSpaces: 1,
+  reclaimedSpaces: 1,
   reclaimedPlaces: 1,
   reclaimedRanges: 0.3,
   reclaimedChildren: 0.3,
@@ -35,7 +35,7 @@ const floorsOfCalls: Floors = {
   directedReclaims: 0.5,
   settledReadings: 10,
   registrations: 1,
-  extendedMoves: 0.3,
+  extendedFailovers: 0.3,
   adoptedEntries: 0.05,
 }
 /** In runs of at least this many seeds, each kind of fault must have happened. */
@@ -110,10 +110,10 @@ export function reportLines(
     `events      ${counts.events}; ${counts.shortTurns} short turns of nodes`,
     `grants      ${counts.grants} checked; ${counts.lostLocks} locks lost with their sessions`,
     ...(programs ? ofPrograms : kindsOfCalls),
-    `moves       ${counts.moves} with ${counts.reclaimedLocks} locks, ${counts.reclaimedPlaces} places and ${counts.movedSpaces} lockspaces; ${counts.lies} lies`,
+    `failovers   ${counts.failovers} with ${counts.reclaimedLocks} locks, ${counts.reclaimedPlaces} places and ${counts.reclaimedSpaces} lockspaces; ${counts.lies} lies`,
     `            ${counts.reclaimedRanges} of ranges, ${counts.reclaimedChildren} below others, ${counts.reclaimedPersistent} persistent, ${counts.reclaimedAdopted} adopted`,
-    `            ${counts.directedReclaims} sent on by a directory${programs ? '' : `; ${counts.blockedMoves} moves of blocked programs`}`,
-    `timeouts    ${counts.registrations} registrations, ${counts.extendedMoves} moves with an extension, ${counts.faults['change-timeout'] ?? 0} changes`,
+    `            ${counts.directedReclaims} sent on by a directory${programs ? '' : `; ${counts.blockedFailovers} failovers of blocked programs`}`,
+    `timeouts    ${counts.registrations} registrations, ${counts.extendedFailovers} failovers with an extension, ${counts.faults['change-timeout'] ?? 0} changes`,
     `            ${counts.adoptedEntries} pending entries sent to new members, ${counts.expiredEntries} expired`,
     `views       ${counts.viewChanges} view changes, ${counts.recoveries} recoveries, ${counts.starts} starts`,
     `faults      ${totalFaults(counts)}: ${kinds.join(', ')}, rounds of scripts ${counts.rounds}`,

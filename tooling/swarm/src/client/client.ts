@@ -93,7 +93,7 @@ class VirtualClient implements Client {
       // A stalled client has not seen the grants that have just become orphans.
       onStopped: () => this.#process.runs || this.#table.mayHaveLeft(this.#incarnation),
       onRouteCut: () => this.#reportPossibleOrphans(),
-      onMoved: () => this.#table.moved(),
+      onFailover: () => this.#table.failedOver(),
     })
     if (session.transport.connection === undefined) session.cut(undefined)
     else this.#session = session
@@ -226,8 +226,8 @@ class VirtualClient implements Client {
     this.#session?.transport.connection?.cut(undefined)
   }
 
-  breakMoves(isOn: boolean): void {
-    if (this.#session !== undefined) this.#session.transport.breaksMoves = isOn
+  breakFailovers(isOn: boolean): void {
+    if (this.#session !== undefined) this.#session.transport.breaksFailovers = isOn
     this.cut()
   }
 

@@ -118,7 +118,7 @@ export class ConnectionThread implements SharedMemory {
       if (process.lostMs > lostMs)
         machine.handle({ kind: 'clock-jumped', lostMs: process.lostMs - lostMs }, process.now())
       lostMs = process.lostMs
-      if (input.kind === 'event' && input.event.kind === 'resumed') tell.onBlockedMove()
+      if (input.kind === 'event' && input.event.kind === 'resumed') tell.onBlockedFailover()
       machine.handle(input, process.now())
       for (const output of machine.drain()) this.#execute(output, reader)
       setAlarm(machine.deadline())

@@ -185,7 +185,7 @@ export interface Client {
    * Like `cut`. With true, a proxy also breaks each further connection of this session as soon as a failover
    * needs it.
    */
-  breakMoves(isOn: boolean): void
+  breakFailovers(isOn: boolean): void
   /** The process dies. The node notices after this time, or never. */
   crash(notifyAfterMs: number | undefined): void
   /** The program's main thread stalls for this long, while its connection thread, if any, keeps running. */

@@ -280,13 +280,13 @@ export class ClientLockTable {
    * The session has failed over. A call may reach its queue late, and an adoption through the previous node
    * may have succeeded without the client's knowledge.
    */
-  moved(): void {
+  failedOver(): void {
     const { tell, now } = this.#setup
     for (const lock of this.locks.values()) {
       if (lock.granted === undefined) this.endWait(lock)
       else tell.onReclaim(lock.belief, lock.granted)
       if (lock.pending?.kind === 'adopt') tell.onAdopting(lock.belief, 'unheard')
-      if (lock.belief.mode !== undefined) tell.onMoved({ at: now(), belief: lock.belief })
+      if (lock.belief.mode !== undefined) tell.onFailover({ at: now(), belief: lock.belief })
     }
   }
 

@@ -3,7 +3,7 @@ import type { SessionCall } from '@holdfast/session'
 import type { ConnectionInput, ConnectionOutput } from '@holdfast/session/internal'
 import { drawExponential } from '@holdfast/simulator'
 import { ownProcessName } from '@holdfast/transport/internal/sockets'
-import { MoveChecker } from '../checkers/moves.ts'
+import { FailoverChecker } from '../checkers/failovers.ts'
 import type { Connection } from './connection.ts'
 import type { ClientSetup } from './contract.ts'
 import type { ClientProcess } from './process.ts'
@@ -28,7 +28,7 @@ export interface SessionTransportSetup extends ClientSetup, Reader {
   /** The connection of the route (the session's attachment to its current node) has broken. */
   readonly onRouteCut: () => void
   /** The session has confirmed a new route. */
-  readonly onMoved: () => void
+  readonly onFailover: () => void
   /** The session lease depends on this connection from now on. */
   readonly onRoute: (connection: Connection) => void
 }
@@ -41,12 +41,12 @@ export class SessionTransport {
   /** True once the session has ended, and only delivers its `close`. The client may have its next session. */
   isClosing = false
   /** True behind a proxy that lets no failover complete. */
-  breaksMoves = false
+  breaksFailovers = false
   /** Once true, the transport neither receives nor dials; it only sends the program's last calls. */
   isFrozen = false
   /** True while pings wait for the end of a loop, as they do over TLS. */
   delaysPings = false
-  readonly moves: MoveChecker
+  readonly failovers: FailoverChecker
   readonly secret: string
   readonly #setup: SessionTransportSetup
   readonly #connections = new Map<number, Connection>()
@@ -60,7 +60,7 @@ export class SessionTransport {
     const { name, life } = setup
     this.#setup = setup
     this.secret = `${name.replace(/\W/g, '')}of${life}`.padEnd(16, '_')
-    this.moves = new MoveChecker(name)
+    this.failovers = new FailoverChecker(name)
     this.#takeRoute(this.#connect(setup))
   }
 
@@ -159,7 +159,7 @@ export class SessionTransport {
       if (this.isFrozen) return
       if (input.kind === 'event' && side) side.isOpen = true
       if (input.kind === 'event' && (!side || input.event.kind === 'pong'))
-        this.moves.onEvent(side?.route ?? input.connection, input.event, process.now())
+        this.failovers.onEvent(side?.route ?? input.connection, input.event, process.now())
       if (input.kind === 'disconnected') this.#connections.delete(input.connection)
       put(input)
     })
@@ -178,21 +178,21 @@ export class SessionTransport {
   }
 
   #send(connection: number, call: SessionCall): void {
-    const { process, random, onMoved } = this.#setup
+    const { process, random, onFailover } = this.#setup
     const write = (): void => this.#connections.get(connection)?.call(call)
     if (this.#sides.get(connection)?.isOpen === false) return
     const isOfProgram = this.#readers.get(connection) === this.#setup
     if (this.delaysPings && isOfProgram && call.kind === 'ping') process.whenRunning(write)
     else write()
     if (call.kind !== 'confirm' || this.isClosing) return
-    this.moves.onConfirm(connection, call, process.now())
+    this.failovers.onConfirm(connection, call, process.now())
     // A careless client may close its previous connection, whether or not that node knows of the
     // failover.
     if (random.chance(1, 2)) this.#hangUp(this.#route)
     this.#takeRoute(connection)
     this.isFailingOver = true
-    onMoved()
+    onFailover()
     if (this.connection?.isOpen === false) this.#setup.onRouteCut()
-    if (this.breaksMoves) this.cutRoute()
+    if (this.breaksFailovers) this.cutRoute()
   }
 }

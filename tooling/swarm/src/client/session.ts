@@ -146,7 +146,7 @@ export class VirtualSession {
   #catchUp(): void {
     for (const news of this.#thread?.readNews() ?? [])
       this.#machine.handle({ kind: 'heard', news }, this.#setup.process.now())
-    this.transport.moves.assertWithinLease(this.#machine.trustedUntil)
+    this.transport.failovers.assertWithinLease(this.#machine.trustedUntil)
   }
 
   /** Whether the node can grant new locks to this session. */
@@ -194,7 +194,7 @@ export class VirtualSession {
     }
     const isOfRoute = !('connection' in input) || this.transport.isRoute(input.connection ?? 0)
     if (input.kind === 'event' && input.event.kind === 'closed' && isOfRoute && this.isTrusted)
-      this.transport.moves.assertKept(this.#setup.isExempt, input.event.detail)
+      this.transport.failovers.assertKept(this.#setup.isExempt, input.event.detail)
     this.#machine.handle(input, now)
     if (this.#mustEnd && !this.hasEnded && input.kind !== 'call') {
       throw new Violation('client-session', `${name} slept, and went on to trust its locks`)

@@ -41,7 +41,7 @@ const bugs: readonly Bug[] = [
     file: `${rules}/gate.ts`,
     find: 'staleUntil > trustedUntil ? staleUntil : NEVER',
     replace: 'NEVER',
-    note: 'after a move the program trusts the promise of the last node',
+    note: 'after a failover the program trusts the promise of the last node',
   },
   {
     name: 'agent-waits-for-a-frozen-program',

@@ -131,6 +131,6 @@ export const callPlants: readonly Bug[] = [
     find: 'else if (unlock.orphan === true) {',
     replace: 'else if (unlock.orphan === true && lock.granted === undefined) {',
     note: 'an unlock with `orphan` gives back only a pending adoption, and frees a granted lock',
-    schedule: 'estates-move',
+    schedule: 'estates-fail-over',
   },
 ]

@@ -24,15 +24,15 @@ export const freeingPlants: readonly Bug[] = [
     find: letGo,
     replace: "route.phase === 'serving'",
     note: 'a node frees the locks when its own promise ends, although the client trusts another node',
-    schedule: 'slow-moves',
+    schedule: 'slow-failovers',
   },
   {
     name: 'no-roll-call-for-unfinished-route',
     file: routes,
     find: letGo,
     replace: "route.isGivenUp || route.phase !== 'serving'",
-    note: 'a node frees what a client has reclaimed there, when that client has moved on again',
-    schedule: 'broken-moves',
+    note: 'a node frees what a client has reclaimed there, when that client has failed over again',
+    schedule: 'broken-failovers',
   },
   {
     name: 'roll-call-before-promise-ends',
@@ -71,7 +71,7 @@ export const freeingPlants: readonly Bug[] = [
     find: "number > route && phase !== 'serving'",
     replace: 'false',
     note: 'a member answers a roll call while the client still replays there',
-    schedule: 'broken-moves',
+    schedule: 'broken-failovers',
   },
   {
     name: 'lower-routes-hold-answers-back',
@@ -79,7 +79,7 @@ export const freeingPlants: readonly Bug[] = [
     find: "number > route && phase !== 'serving'",
     replace: "phase !== 'serving'",
     note: 'the roll calls of two routes wait for each other',
-    schedule: 'clients-die-in-moves',
+    schedule: 'clients-die-in-failovers',
   },
   {
     name: 'no-sweep',
@@ -87,7 +87,7 @@ export const freeingPlants: readonly Bug[] = [
     find: 'route !== undefined && sweeps',
     replace: 'false',
     note: 'the locks that nobody has reclaimed stay for ever',
-    schedule: 'clients-die-in-moves',
+    schedule: 'clients-die-in-failovers',
   },
   {
     name: 'sweep-ignores-the-route',
@@ -95,15 +95,15 @@ export const freeingPlants: readonly Bug[] = [
     find: 'this.#forget(route)\n    return route',
     replace: 'this.#forget(route)\n    return route && (this.#byId.get(route.id)?.[0] ?? route)',
     note: 'a sweep frees the locks of the session, also those that were reclaimed',
-    schedule: 'broken-moves',
+    schedule: 'broken-failovers',
   },
   {
     name: 'sweep-leaves-the-value-valid',
     file: 'packages/lock-engine/src/reclaim/sweep.ts',
     find: 'if (canWriteValue(granted))',
     replace: 'if (false)',
-    note: 'a value stays valid although its writer has died in a move',
-    schedule: 'clients-die-in-moves',
+    note: 'a value stays valid although its writer has died in a failover',
+    schedule: 'clients-die-in-failovers',
   },
   {
     name: 'reclaims-done-before-activation',
@@ -120,7 +120,7 @@ export const freeingPlants: readonly Bug[] = [
     find: 'if (isUnfinished(route))',
     replace: 'if (false)',
     note: 'a member says `reclaims-done` while a client still replays there',
-    schedule: 'moves-in-recovery',
+    schedule: 'failovers-in-recovery',
   },
   {
     name: 'reclaims-done-counts-for-next-view',
@@ -130,7 +130,7 @@ export const freeingPlants: readonly Bug[] = [
     replace: '',
     also: [{ file: grace, find: 'this.#done.size === view', replace: 'this.#done.size >= view' }],
     note: 'a master opens by what the members have said in an earlier view',
-    schedule: 'moves-in-recovery',
+    schedule: 'failovers-in-recovery',
   },
   {
     name: 'open-without-reclaims-done',
@@ -139,7 +139,7 @@ export const freeingPlants: readonly Bug[] = [
     find: '||\n      !routes.barrier.areAllDone(epoch)',
     replace: '',
     note: 'a master opens as soon as the view is active',
-    schedule: 'moves-in-recovery',
+    schedule: 'failovers-in-recovery',
   },
   {
     name: 'stranded-freed-without-reclaims-done',
@@ -153,7 +153,7 @@ export const freeingPlants: readonly Bug[] = [
     }
 `,
     note: 'a calm master frees the locks of a lost node while their clients replay elsewhere',
-    schedule: 'moves-in-recovery',
+    schedule: 'failovers-in-recovery',
   },
   {
     name: 'waiters-of-lost-node-dropped',
@@ -162,7 +162,7 @@ export const freeingPlants: readonly Bug[] = [
     find: "copy.route !== undefined && copy.placed && copy.queue !== 'granted'",
     replace: 'false',
     note: 'a waiting request loses its place with its node',
-    schedule: 'moves-in-recovery',
+    schedule: 'failovers-in-recovery',
   },
   {
     name: 'every-broken-connection-frees',
@@ -170,7 +170,7 @@ export const freeingPlants: readonly Bug[] = [
     find: 'if (isDead) this.#endedSessions',
     replace: 'this.#endedSessions',
     note: 'a node frees the locks of a broken connection while their client trusts them',
-    schedule: 'broken-moves',
+    schedule: 'broken-failovers',
   },
   {
     name: 'local-reset-counts-as-death',
@@ -178,7 +178,7 @@ export const freeingPlants: readonly Bug[] = [
     find: 'const isDead = isPidFree(pid)',
     replace: 'const isDead = true',
     note: 'a node frees the locks of a live program on its machine, whose connection was reset',
-    schedule: 'broken-moves',
+    schedule: 'broken-failovers',
   },
   {
     name: 'ban-forgotten',
@@ -205,7 +205,7 @@ export const freeingPlants: readonly Bug[] = [
     find: 'times.isHandedOver && (this.#isQuiet || this.#hasOnlyExtensions(now))',
     replace: 'times.isHandedOver',
     note: 'a node leaves while clients still trust it, and no view waits for that',
-    schedule: 'moves-in-recovery',
+    schedule: 'failovers-in-recovery',
   },
   {
     name: 'no-wait-for-the-grace',

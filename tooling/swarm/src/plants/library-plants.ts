@@ -21,8 +21,8 @@ const bugs: readonly Bug[] = [
     name: 'calls-overlap',
     seed: 23,
     ...callsOverlap,
-    note: 'C5: a client sends a call whose verdict an unanswered one may change, and loses its session in a move',
-    schedule: 'broken-moves',
+    note: 'C5: a client sends a call whose verdict an unanswered one may change, and loses its session in a failover',
+    schedule: 'broken-failovers',
   },
   {
     name: 'repeated-call-judged-anew',
@@ -32,10 +32,10 @@ const bugs: readonly Bug[] = [
     replace: 'true',
     also: [callsOverlap],
     note: 'the next node refuses a call that the last one has carried out',
-    schedule: 'broken-moves',
+    schedule: 'broken-failovers',
   },
   {
-    name: 'session-cannot-move',
+    name: 'session-cannot-fail-over',
     seed: 1,
     file: 'packages/client/src/session/session-driver.ts',
     find: 'lasts: !!dial',

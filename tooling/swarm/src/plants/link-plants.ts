@@ -120,7 +120,7 @@ const ofLinks: readonly Bug[] = [
     find: 'lane.addLast(noted)',
     replace: 'lane.addFirst(noted)',
     note: 'U3: of the requests that have waited in the backlog, a later one begins first',
-    schedule: 'broken-moves',
+    schedule: 'broken-failovers',
   },
   {
     name: 'all-programs-one-party',
@@ -149,7 +149,7 @@ const ofKeptLeases: readonly Bug[] = [
     find: '...entries, ...leaseMs })',
     replace: '...entries })',
     note: 'C2: a client relies on the lease of its last node, and does not tell the next one',
-    schedule: 'move-reaches-one',
+    schedule: 'failover-reaches-one',
   },
   {
     name: 'kept-lease-not-awaited',
@@ -157,7 +157,7 @@ const ofKeptLeases: readonly Bug[] = [
     find: 'leaseMs > 0 ? now + onOwnClock(leaseMs) : -Infinity',
     replace: '-Infinity',
     note: 'C2: a node replaces the earlier routes before its own lease lasts as long as theirs',
-    schedule: 'move-after-lowering',
+    schedule: 'failover-after-lowering',
   },
   {
     name: 'empty-session-keeps-lease',

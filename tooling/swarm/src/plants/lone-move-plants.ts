@@ -33,7 +33,7 @@ export const loneMovePlants: readonly Bug[] = [
     find: 'if (halves !== undefined)',
     replace: 'if (false)',
     note: 'L4: compact locks that nobody has reclaimed stay for ever',
-    schedule: 'lone-clients-close-in-moves',
+    schedule: 'lone-clients-close-in-failovers',
   },
   {
     name: 'half-not-reported',
@@ -50,7 +50,7 @@ export const loneMovePlants: readonly Bug[] = [
     find: '!this.#tables.hasOpened(common.takenOver)',
     replace: 'false',
     note: 'L6: the first claim opens a name on which others still reclaim',
-    schedule: 'lone-moves-in-recovery',
+    schedule: 'lone-failovers-in-recovery',
   },
   {
     name: 'lone-lock-not-shipped',
@@ -99,6 +99,6 @@ export const loneMovePlants: readonly Bug[] = [
     find: 'if (replays) gate.close(session)',
     replace: '',
     note: 'P3: a replay takes effect while the last node still has its records',
-    schedule: 'lone-broken-moves',
+    schedule: 'lone-broken-failovers',
   },
 ]

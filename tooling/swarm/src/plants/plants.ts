@@ -3,6 +3,7 @@ import { callPlants } from './call-plants.ts'
 import { clientPlants } from './client-plants.ts'
 import { clockPlants } from './clock-plants.ts'
 import { deadlockPlants } from './deadlock-plants.ts'
+import { failoverPlants } from './failover-plants.ts'
 import { fastPathPlants } from './fast-path-plants.ts'
 import { formerMemberPlants } from './former-member-plants.ts'
 import { freeingPlants } from './freeing-plants.ts'
@@ -11,7 +12,6 @@ import { linkPlants } from './link-plants.ts'
 import { lockPlants } from './lock-plants.ts'
 import { loneMovePlants } from './lone-move-plants.ts'
 import { membershipPlants } from './membership-plants.ts'
-import { movePlants } from './move-plants.ts'
 import type { Bug, Plant } from './plant.ts'
 import { recoveryPlants } from './recovery-plants.ts'
 import { registerPlants } from './register-plants.ts'
@@ -59,7 +59,7 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   deadlock: deadlockPlants,
   client: [...clientPlants, ...restartPlants],
   clocks: clockPlants,
-  moves: [...movePlants, ...freeingPlants, ...loneMovePlants],
+  failover: [...failoverPlants, ...freeingPlants, ...loneMovePlants],
   timeout: timeoutPlants,
   library: libraryPlants,
   links: linkPlants,

@@ -31,7 +31,7 @@ const burst: Job = async (context) => {
 const pipeline: Job = async ({ cluster, process, checker, random, checkError }) => {
   const space = cluster.lockspace('order')
   const pair = async (name: string): Promise<void> => {
-    const { moves } = process.observed
+    const { failovers } = process.observed
     const earlier = space.enqueue({ name, mode: 'EX', alone: true })
     try {
       await delay(random.below(8))
@@ -39,8 +39,8 @@ const pipeline: Job = async ({ cluster, process, checker, random, checkError }) 
       await later?.unlock()
       await earlier.completion
       if (later === undefined || !earlier.held) return
-      const hasMoved = process.observed.moves > moves
-      if (checker.isExempt('moved-before-queued', { hasMoved })) return
+      const hasFailedOver = process.observed.failovers > failovers
+      if (checker.isExempt('failed-over-before-queued', { hasFailedOver })) return
       throw new Violation(
         'programs',
         `${name} was granted before the earlier request for that name`,

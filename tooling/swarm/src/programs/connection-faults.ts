@@ -11,7 +11,7 @@ import type { Process } from './process.ts'
 import type { Sockets } from './sockets.ts'
 
 /** How many times the failovers of all programs are interrupted at the end of a world. */
-const BROKEN_MOVES = 3
+const BROKEN_FAILOVERS = 3
 
 export function cutConnections(world: World, sockets: Sockets, until: Instant): void {
   const { simulation, options } = world
@@ -38,7 +38,7 @@ export function cutConnections(world: World, sockets: Sockets, until: Instant): 
       const others = open.filter((one) => one !== socket && one.process === socket.process)
       const notifyAfterMs = random.chance(1, 2) ? random.below(50) : undefined
       if (!isOutage()) return socket.cutWith([], notifyAfterMs)
-      breakMoves(world, sockets, socket.process)
+      breakFailovers(world, sockets, socket.process)
       socket.cutWith(others, notifyAfterMs)
     })
   cutLater()
@@ -107,18 +107,18 @@ export async function disconnectPrograms(
   const { promiseMs } = options.timing
   if (options.connectionMs === undefined || options.mayLose !== 'nothing') return
   // A shorter lease leaves no time for several failovers.
-  const brokenMoves = promiseMs < TIMING_DEFAULT.promiseMs ? 0 : BROKEN_MOVES
+  const brokenFailovers = promiseMs < TIMING_DEFAULT.promiseMs ? 0 : BROKEN_FAILOVERS
   await pass(3 * promiseMs)
   // The node of a single-node cluster may still wait for its previous incarnation's sessions before it shuts
   // down.
   if (world.nodes.some((one) => one.machine?.status(one.localNow()).state === 'leaving')) return
-  for (let outage = 0; outage <= brokenMoves; outage += 1) {
+  for (let outage = 0; outage <= brokenFailovers; outage += 1) {
     const remote = [...sockets.open].filter(({ isDirect }) => !isDirect)
     // In the last outage a program notices the loss of its links before that of its home.
-    if (outage === BROKEN_MOVES) remote.reverse()
+    if (outage === BROKEN_FAILOVERS) remote.reverse()
     for (const [process, [socket, ...others]] of Map.groupBy(remote, (one) => one.process)) {
       simulation.trace.add(simulation.now, process.program, 'cut from', 'all nodes')
-      if (outage > 0) breakMoves(world, sockets, process)
+      if (outage > 0) breakFailovers(world, sockets, process)
       socket?.cutWith(others, undefined)
     }
     await pass(1.5 * promiseMs)
@@ -126,9 +126,9 @@ export async function disconnectPrograms(
 }
 
 /** The next one or two connections of the process break during the failover to them. */
-function breakMoves({ simulation }: World, sockets: Sockets, process: Process): void {
-  const random = simulation.random(`moves of ${process.program} at ${simulation.now}`)
+function breakFailovers({ simulation }: World, sockets: Sockets, process: Process): void {
+  const random = simulation.random(`failovers of ${process.program} at ${simulation.now}`)
   const frames = Array.from({ length: random.pick([1, 1, 2]) }, () => random.below(5))
-  simulation.trace.add(simulation.now, process.program, 'moves break after frames', frames)
+  simulation.trace.add(simulation.now, process.program, 'failovers break after frames', frames)
   sockets.fragile.set(process, frames)
 }

@@ -97,7 +97,14 @@ export function createPrograms(
 
 function fatesOf({ options }: World): readonly Fate[] {
   if (options.blocks !== undefined) return ['stands-still']
-  const fates: Fate[] = ['finishes', 'finishes', 'finishes', 'closes', 'closes-in-move', 'killed']
+  const fates: Fate[] = [
+    'finishes',
+    'finishes',
+    'finishes',
+    'closes',
+    'closes-in-failover',
+    'killed',
+  ]
   // A program that is paused for long loses its locks.
   return options.mayLose === undefined ? [...fates, 'stands-still'] : fates
 }

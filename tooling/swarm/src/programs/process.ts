@@ -22,9 +22,9 @@ export function currentProcess(): Process {
 /** What the sockets have seen of a process and its thread. */
 interface ObservedTraffic {
   /** Resolves at the first `confirm`. */
-  readonly move: PromiseWithResolvers<void>
-  /** How many moves its sessions have begun. */
-  moves: number
+  readonly failover: PromiseWithResolvers<void>
+  /** How many failovers its sessions have begun. */
+  failovers: number
   /** True from a `confirm` of the session until `resumed`. */
   isFailingOver: boolean
   /** True from the handshake of a session until the next `pong`. */
@@ -50,8 +50,8 @@ export class Process {
   /** Resolves when the process has ended with its node. */
   readonly death: PromiseWithResolvers<void> = Promise.withResolvers()
   observed: ObservedTraffic = {
-    move: Promise.withResolvers(),
-    moves: 0,
+    failover: Promise.withResolvers(),
+    failovers: 0,
     unregisteredGrants: new Map(),
     queuedAt: new Map(),
     isFailingOver: false,

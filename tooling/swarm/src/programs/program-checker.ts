@@ -220,7 +220,7 @@ export class ProgramChecker {
   #isLostWithRight(program: string, error: unknown, since = this.now): boolean {
     if (!LockLostError.is(error)) return false
     const wasDenied = this.access.hasJustDenied(program, error.resource.space, since)
-    return this.isExempt('moved-without-right', { reason: error.reason, wasDenied })
+    return this.isExempt('failed-over-without-right', { reason: error.reason, wasDenied })
   }
 
   /** True if a recovery has waited for the session of a dead program since then, and cancellations with it. */

@@ -25,7 +25,8 @@ const LOSSES = ['LockLostError', 'SessionClosedError', 'ConnectError', 'NodeErro
  * What becomes of a process. It stays to the end, finishes its jobs, closes its cluster early or during a
  * failover, is killed, or stalls.
  */
-export type Fate = 'stays' | 'finishes' | 'closes' | 'closes-in-move' | 'killed' | 'stands-still'
+export type Fate =
+  'stays' | 'finishes' | 'closes' | 'closes-in-failover' | 'killed' | 'stands-still'
 
 export interface ProgramSetup {
   readonly name: string
@@ -115,7 +116,8 @@ export class Program {
   #earlyEnd(process: Process): readonly Promise<unknown>[] {
     const { fate, random } = this.#setup
     const within = (ms: number): Promise<unknown> => delay(random.below(ms), 0, { ref: false })
-    if (fate === 'closes-in-move') return [process.observed.move.promise.then(() => within(10))]
+    if (fate === 'closes-in-failover')
+      return [process.observed.failover.promise.then(() => within(10))]
     return fate === 'closes' || fate === 'killed' ? [within(10_000)] : []
   }
 

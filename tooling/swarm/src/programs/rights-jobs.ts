@@ -10,7 +10,7 @@ import { drawHoldMs, holding, type Job, type JobContext, take } from './jobs.ts'
 import type { Entry } from './program-checker.ts'
 import { delay } from './virtual-system.ts'
 
-/** Where nothing fails, a node has cancelled a waiting call so soon, also that of a session which moves. */
+/** Where nothing fails, a node has cancelled a waiting call so soon, also that of a session which fails over. */
 const CANCEL_MS: Millis = 1_500
 
 /** Judges a call that takes something, and has just begun. Resolves with `undefined` when it is rightly forbidden. */

@@ -210,7 +210,7 @@ export class Socket implements Channel {
     if (call.kind === 'link') this.#world.counts.links += 1
     this.isLink ||= call.kind === 'link'
     if (call.kind === 'confirm') this.#onConfirm(call.entries !== undefined, call.leaseMs)
-    if (call.kind === 'attach') this.process.observed.moves += 1
+    if (call.kind === 'attach') this.process.observed.failovers += 1
     if (call.kind === 'request' && this.isLink) this.#world.counts.linkWorlds = 1
     if (call.kind === 'ticket') this.#onHandshake()
     if (call.kind !== 'request') return
@@ -229,7 +229,7 @@ export class Socket implements Channel {
     if (last !== undefined) this.#lease.keep(last, performance.now() + leaseMs)
     this.#sockets.leases.set(this.secret, this.#lease)
     this.#noteFailover(true)
-    this.process.observed.move.resolve()
+    this.process.observed.failover.resolve()
     // An earlier session may still fail over to deliver its `close`.
     if (hasLedger || this.secret === this.process.observed.secret)
       this.process.observed.onConfirm?.(this.#lease.until)

@@ -8,38 +8,42 @@ import { firstNodeLost } from './bootstrap/first-node-lost.ts'
 import { firstNodeReplaced } from './bootstrap/first-node-replaced.ts'
 import { namesakeBehindACut } from './bootstrap/namesake-behind-a-cut.ts'
 import { triedAlone } from './bootstrap/tried-alone.ts'
+import {
+  answersDieWithNode,
+  clientsDieInFailovers,
+  downConversionsOvertaken,
+  entriesComeLate,
+  failoversInRecovery,
+  namesGoInGrace,
+  newcomerUnknown,
+  nextNodeLost,
+  recordsComeLate,
+} from './failover/failover-races.ts'
+import {
+  brokenFailovers,
+  estatesComeLate,
+  estatesFailOver,
+  estatesLag,
+  failoversInFaults,
+  fullNodesFail,
+  lateConversions,
+  masterDiesUnheard,
+  nextNodeFails,
+  oneNodeFails,
+  rollingRestarts,
+  slowFailovers,
+} from './failover/failovers.ts'
 import { lateRequests } from './failover/late-requests.ts'
 import { linkNodeFails } from './failover/link-node-fails.ts'
 import { loneMoves } from './failover/lone-moves.ts'
 import { lyingClient } from './failover/lying-client.ts'
 import { manyMembers } from './failover/many-members.ts'
-import {
-  answersDieWithNode,
-  clientsDieInMoves,
-  downConversionsOvertaken,
-  entriesComeLate,
-  movesInRecovery,
-  namesGoInGrace,
-  newcomerUnknown,
-  nextNodeLost,
-  recordsComeLate,
-} from './failover/move-races.ts'
-import {
-  brokenMoves,
-  estatesComeLate,
-  estatesLag,
-  estatesMove,
-  fullNodesFail,
-  lateConversions,
-  masterDiesUnheard,
-  movesInFaults,
-  nextNodeFails,
-  oneNodeFails,
-  rollingRestarts,
-  slowMoves,
-} from './failover/moves.ts'
 import { patientShutdown } from './failover/patient-shutdown.ts'
-import { clientsCloseInMoves, moveNeverEnds, nodeLeftBehind } from './failover/troubled-moves.ts'
+import {
+  clientsCloseInFailovers,
+  failoverNeverEnds,
+  nodeLeftBehind,
+} from './failover/troubled-failovers.ts'
 import { commitToWitnessLost } from './leases/commit-to-witness-lost.ts'
 import { deafToViews } from './leases/deaf-to-views.ts'
 import { electorateMoves } from './leases/electorate-moves.ts'
@@ -157,17 +161,17 @@ export const schedules: readonly Schedule[] = [
   retimedByRestarts,
   eagerClient,
   rangesLoseMasters,
-  slowMoves,
+  slowFailovers,
   nextNodeFails,
-  brokenMoves,
-  movesInFaults,
+  brokenFailovers,
+  failoversInFaults,
   rollingRestarts,
   oneNodeFails,
   linkNodeFails,
   lateConversions,
   supportComesLate,
   masterDiesUnheard,
-  estatesMove,
+  estatesFailOver,
   restartsAlone,
   upgradedAlone,
   operatorRevokes,
@@ -182,13 +186,13 @@ export const schedules: readonly Schedule[] = [
   orphansRevoked,
   namesGoInGrace,
   nextNodeLost,
-  movesInRecovery,
+  failoversInRecovery,
   recordsComeLate,
   entriesComeLate,
   downConversionsOvertaken,
   answersDieWithNode,
   newcomerUnknown,
-  clientsDieInMoves,
+  clientsDieInFailovers,
   allCrashInGrace,
   graceOfAnOlderNode,
   allCrashOnStore,
@@ -216,8 +220,8 @@ export const schedules: readonly Schedule[] = [
   longSteps,
   longStepsInFaults,
   nodeLeftBehind,
-  clientsCloseInMoves,
-  moveNeverEnds,
+  clientsCloseInFailovers,
+  failoverNeverEnds,
   busyRecovery,
   ...loneMoves,
   sideRenewals,

@@ -23,7 +23,7 @@ export function createTimeoutCounter(counts: WorkCounts): Checker {
     },
     onEvent({ at, process: { incarnation }, session, event }) {
       if (event.kind === 'registered') counts.registrations += 1
-      if (event.kind === 'registered' && keeping.delete(session)) counts.extendedMoves += 1
+      if (event.kind === 'registered' && keeping.delete(session)) counts.extendedFailovers += 1
       if (event.kind !== 'pong') return
       if (event.extendedMs) extended.set(session, { incarnation, until: at + event.extendedMs })
     },

@@ -24,7 +24,7 @@ import type { KnownLocks } from '../checkers/known-locks.ts'
 import { WaitObserver } from '../observer/observer.ts'
 import { countMessages, RouteReader, type RouteReaderSetup } from '../observer/route-reader.ts'
 import { countShortTurns, createCounter, type WorkCounts } from './counts.ts'
-import { createMoveCounter } from './move-counts.ts'
+import { createFailoverCounter } from './failover-counts.ts'
 import { countAdopted, createTimeoutCounter } from './timeout-counts.ts'
 
 export interface Watch {
@@ -56,10 +56,12 @@ export interface WatchSetup extends Pick<RouteReaderSetup, 'afterTurn' | 'nodes'
   readonly onEnd: (node: WorldNode, why: 'crash' | 'stop') => void
 }
 
+const COUNTERS = [createCounter, createFailoverCounter, createTimeoutCounter]
+
 export function createWatch(setup: WatchSetup): Watch {
   const { counts, now } = setup
   const waitObserver: WaitObserver = new WaitObserver({ now, tell: (fact) => tell.onWaits(fact) })
-  const counters = [createCounter(counts), createMoveCounter(counts), createTimeoutCounter(counts)]
+  const counters = COUNTERS.map((create) => create(counts))
   const tell = combineCheckers([...counters, ...setup.checkers(waitObserver.locks)])
   const nodes = (): readonly WorldNode[] => setup.nodes().filter((node) => !setup.isLeftOut(node))
   const routes = new RouteReader({ ...setup, tell, nodes })
@@ -245,10 +247,10 @@ function combineCheckers(checkers: readonly Checker[]): Hooks {
     onWrite: hook('onWrite'),
     onLoss: hook('onLoss'),
     onKept: hook('onKept'),
-    onMoved: hook('onMoved'),
+    onFailover: hook('onFailover'),
     onReclaim: hook('onReclaim'),
     onRoute: hook('onRoute'),
-    onBlockedMove: hook('onBlockedMove'),
+    onBlockedFailover: hook('onBlockedFailover'),
     onForgotten: hook('onForgotten'),
     onSettled: hook('onSettled'),
     onWritten: hook('onWritten'),

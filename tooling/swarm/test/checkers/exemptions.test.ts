@@ -7,7 +7,7 @@ import {
   EXEMPTIONS,
   Reopenings,
 } from '../../src/checkers/exemptions.ts'
-import { MoveChecker } from '../../src/checkers/moves.ts'
+import { FailoverChecker } from '../../src/checkers/failovers.ts'
 import { reportLines } from '../../src/cli/report.ts'
 import { addCounts, createCounts } from '../../src/world/counts.ts'
 
@@ -54,7 +54,7 @@ test.each([
   ['abandons another lockspace', [back('b'), close], false],
   ['leaves after the answer', [back(), opened, leave, close], false],
   ['is refused', [back(), closed('refused'), close], false],
-  ['has not moved', [{ call: { kind: 'open-space', space: 'a' } }, leave], false],
+  ['has not failed over', [{ call: { kind: 'open-space', space: 'a' } }, leave], false],
 ])('a refused lockspace, after another session %s', (_, steps, isExempt) => {
   const reopenings = new Reopenings()
   for (const [session, history] of [steps, [back(), closed('refused')]].entries())
@@ -72,7 +72,7 @@ test.each([true, false])('a client dials in turn only to outlast an outage: %s',
 
 test('a master may lack a reclaimed lock only beside a lost view', () => {
   const refuse = (isLost: boolean) => () =>
-    new MoveChecker('c').assertKept(
+    new FailoverChecker('c').assertKept(
       createExemptions({}, { awaitsLostView: () => isLost }),
       'no master has lock 1',
     )

@@ -29,15 +29,15 @@ describe('compatible-grants', () => {
     expect(() => checker.onGrant?.(grant(belief('c'), 'EX', { at: 149.999 }))).toThrow()
   })
 
-  test('a lock that is trusted again after a move counts again, also against a grant in between', () => {
+  test('a lock that is trusted again after a failover counts again, also against a grant in between', () => {
     for (const conflicts of [true, false]) {
       const checker = createCompatibleGrants()
-      const [moving, between] = [belief('a', { trust: { until: 150 } }), belief('b')]
-      checker.onGrant?.(grant(moving, 'PR'))
+      const [reclaimed, between] = [belief('a', { trust: { until: 150 } }), belief('b')]
+      checker.onGrant?.(grant(reclaimed, 'PR'))
       checker.onGrant?.(grant(between, conflicts ? 'EX' : 'CR', { at: 200 }))
-      moving.trust.until = 1_000
+      reclaimed.trust.until = 1_000
       const next = conflicts
-        ? () => checker.onMoved?.({ at: 210, belief: moving })
+        ? () => checker.onFailover?.({ at: 210, belief: reclaimed })
         : () => checker.onGrant?.(grant(belief('c'), 'PW', { at: 210 }))
       expect(next).toThrow(/PR on a\/r of a/)
     }

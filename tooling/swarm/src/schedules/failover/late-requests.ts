@@ -31,7 +31,7 @@ export const lateRequests: Schedule = inRounds({
       requestAll(holder, { mode: 'CR', persistent: true })
     })
     stage.after(0.7 * promiseMs, () => {
-      holder.moveTo(random.pick(stage.others(from, master)))
+      holder.failOverTo(random.pick(stage.others(from, master)))
       finish(stage, holder)
     })
   },

@@ -1,13 +1,13 @@
 import type { Schedule } from '../script/schedule.ts'
 import { inRounds } from '../script/stage.ts'
 import { stagedOnStore } from '../store/store-worlds.ts'
-import { withMovingClients } from './moves.ts'
+import { withFailoverClients } from './failovers.ts'
 
 /** Busy programs have a link to each node but their home. One node is partitioned from its peers, frozen or killed. Each lock must stay. */
 export const linkNodeFails: Schedule = inRounds({
   name: 'link-node-fails',
   prepare(options) {
-    const world = options.seed % 3 === 0 ? stagedOnStore(options, 3) : withMovingClients(options)
+    const world = options.seed % 3 === 0 ? stagedOnStore(options, 3) : withFailoverClients(options)
     return { ...world, faultMs: 7 * options.timing.promiseMs, mayLose: 'no lock', hasLeaders: true }
   },
   lengthInLeases: 6,

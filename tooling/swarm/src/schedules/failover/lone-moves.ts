@@ -7,14 +7,14 @@ import type { Schedule } from '../script/schedule.ts'
 import { epochOf, inRounds } from '../script/stage.ts'
 import {
   entriesComeLate,
-  movesInRecovery,
+  failoversInRecovery,
   nextNodeLost,
   recordsComeLate,
   viewsOvertakeRecords,
-  withFrequentMoves,
-} from './move-races.ts'
-import { brokenMoves, movesInFaults, oneNodeFails, rollingRestarts } from './moves.ts'
-import { clientsCloseInMoves } from './troubled-moves.ts'
+  withFrequentFailovers,
+} from './failover-races.ts'
+import { brokenFailovers, failoversInFaults, oneNodeFails, rollingRestarts } from './failovers.ts'
+import { clientsCloseInFailovers } from './troubled-failovers.ts'
 
 const plain = {
   terms: Object.fromEntries(optionNames.map((name) => [name, 0])) as WorkloadOptions['terms'],
@@ -47,7 +47,7 @@ function withLoneLocks(schedule: Schedule): Schedule {
 /** A master leaves before it has heard of some unlocks. So it hands over locks that no holder reports. */
 const unlocksMissTheLeaver: Schedule = inRounds({
   name: 'unlocks-miss-the-leaver',
-  prepare: withFrequentMoves,
+  prepare: withFrequentFailovers,
   lengthInLeases: 4,
   round(stage) {
     const { promiseMs, random } = stage
@@ -62,13 +62,13 @@ const unlocksMissTheLeaver: Schedule = inRounds({
 
 export const loneMoves: readonly Schedule[] = [
   oneNodeFails,
-  brokenMoves,
-  movesInFaults,
-  movesInRecovery,
+  brokenFailovers,
+  failoversInFaults,
+  failoversInRecovery,
   nextNodeLost,
   entriesComeLate,
   rollingRestarts,
-  clientsCloseInMoves,
+  clientsCloseInFailovers,
   recordsComeLate,
   viewsOvertakeRecords,
   unlocksMissTheLeaver,

@@ -7,7 +7,7 @@ import { missingRecovery } from '../../world/conditions.ts'
 import { NO_CUTS_MS } from '../../world/options.ts'
 import type { Schedule } from '../script/schedule.ts'
 import { inRounds, type Stage } from '../script/stage.ts'
-import { withMovingClients } from './moves.ts'
+import { withFailoverClients } from './failovers.ts'
 
 /** The reserved id that the session failover layer uses for its own calls. */
 const call = Number.MAX_SAFE_INTEGER
@@ -22,7 +22,7 @@ const FALSE_VALUE = { bytes: Uint8Array.of(9, 9, 9, 9), sequence: 2 ** 40, valid
 export const lyingClient: Schedule = inRounds({
   name: 'lying-client',
   prepare(options) {
-    const world = withMovingClients(options)
+    const world = withFailoverClients(options)
     const workload = { ...world.workload, useValueShare: 100, holdMs: options.timing.promiseMs / 4 }
     return {
       ...world,

@@ -2,7 +2,7 @@ import { TIMING_DEFAULT } from '@holdfast/membership'
 import { Violation } from '../../checkers/checker.ts'
 import { missingRecovery, missingView } from '../../world/conditions.ts'
 import { type Schedule, staged, voters } from '../script/schedule.ts'
-import { rollingRestarts } from './moves.ts'
+import { rollingRestarts } from './failovers.ts'
 
 /** An odd seed has the most members that a cluster may have, which takes minutes. */
 const MEMBERS = { odd: 128, even: 24 }

@@ -5,7 +5,7 @@ import { Violation } from '../../checkers/checker.ts'
 import { restartGracefully } from '../../faults/absences.ts'
 import { Neighbour } from '../../world/store/neighbour.ts'
 import type { World } from '../../world/world.ts'
-import { withMovingClients } from '../failover/moves.ts'
+import { withFailoverClients } from '../failover/failovers.ts'
 import type { Schedule } from '../script/schedule.ts'
 import { inRounds, type Stage } from '../script/stage.ts'
 import { restartsAlone } from '../sessions/restarts-alone.ts'
@@ -127,7 +127,7 @@ const inCluster = inRounds({
   logsFaults: true,
   prepare: (options) => ({
     ...(options.seed % 4 === 0
-      ? withMovingClients(options)
+      ? withFailoverClients(options)
       : stagedOnStore(options, options.seed % 4, 0, {
           sharesMachine: options.seed % 3 > 0,
           keepsPods: true,

@@ -1,13 +1,13 @@
 /** Scripts that need `--programs`. */
 import { restartGracefully } from '../../faults/absences.ts'
-import { oneNodeFails, rollingRestarts } from '../failover/moves.ts'
+import { oneNodeFails, rollingRestarts } from '../failover/failovers.ts'
 import { runWithoutFaults, type Schedule } from '../script/schedule.ts'
 import { inRounds } from '../script/stage.ts'
 import { joinedWhileAlone, restartsAlone, upgradedAlone } from '../sessions/restarts-alone.ts'
 import { withReplicas } from './replicas.ts'
 import { withReservations } from './reservations.ts'
 
-/** An operator keeps changing the access file, while sessions move. A user who loses one lockspace must lose nothing in the others. */
+/** An operator keeps changing the access file, while sessions fail over. A user who loses one lockspace must lose nothing in the others. */
 const inRestarts: Schedule = {
   ...rollingRestarts,
   name: 'rights-in-restarts',

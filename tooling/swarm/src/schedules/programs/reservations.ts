@@ -2,7 +2,7 @@
 
 import type { WorldNode } from '../../base/world-node.ts'
 import { Violation } from '../../checkers/checker.ts'
-import { rollingRestarts, withMovingClients } from '../failover/moves.ts'
+import { rollingRestarts, withFailoverClients } from '../failover/failovers.ts'
 import type { Schedule } from '../script/schedule.ts'
 import { inRounds, primaryOf } from '../script/stage.ts'
 import { stagedOnStore } from '../store/store-worlds.ts'
@@ -14,7 +14,7 @@ import { withVoterLogs } from './voter-logs.ts'
 const inFailures = inRounds({
   name: 'tickets-in-failures',
   prepare: (options) => ({
-    ...(options.seed % 3 === 0 ? stagedOnStore(options, 3) : withMovingClients(options)),
+    ...(options.seed % 3 === 0 ? stagedOnStore(options, 3) : withFailoverClients(options)),
     faultMs: 12 * options.timing.promiseMs,
     mayLose: 'no lock',
     ...(options.seed % 5 < 3 && { hasAccessFile: true }),

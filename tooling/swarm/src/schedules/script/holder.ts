@@ -70,7 +70,7 @@ export class Holder {
       if (lock.granted) this.client.unlock(lock, {})
   }
 
-  moveTo(node: WorldNode): void {
+  failOverTo(node: WorldNode): void {
     this.nodes = [node]
     this.client.cut()
   }

@@ -3,7 +3,7 @@ import type { Millis } from '@holdfast/primitives'
 import type { WorldNode } from '../../base/world-node.ts'
 import { changeTiming } from '../../faults/admin-commands.ts'
 import { NO_CUTS_MS, type SwarmOptions } from '../../world/options.ts'
-import { withMovingClients } from '../failover/moves.ts'
+import { withFailoverClients } from '../failover/failovers.ts'
 import { type Schedule, staged, voters, withGrace, withTimeout } from '../script/schedule.ts'
 import { inRounds, type Stage } from '../script/stage.ts'
 import { forbid } from '../store/store-copies.ts'
@@ -140,7 +140,7 @@ function crashAll(stage: Stage, awayMs: (node: string) => Millis): void {
 
 function withLongTimeout(options: SwarmOptions): SwarmOptions {
   const { promiseMs } = options.timing
-  const world = withTimeout(withMovingClients(options), GRACE + 1)
+  const world = withTimeout(withFailoverClients(options), GRACE + 1)
   const faultMs = Math.max(world.faultMs, ROUND * promiseMs)
   return {
     ...world,

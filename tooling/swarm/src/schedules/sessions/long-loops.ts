@@ -1,5 +1,5 @@
 import { clientClockStep } from '../../faults/client-faults.ts'
-import { withMovingClients } from '../failover/moves.ts'
+import { withFailoverClients } from '../failover/failovers.ts'
 import type { Schedule } from '../script/schedule.ts'
 import { inRounds } from '../script/stage.ts'
 import { revokeOne } from './operator-revokes.ts'
@@ -30,8 +30,8 @@ export const sideRenewals: Schedule = inRounds({
   name: 'side-renewals',
   takesGrace: true,
   prepare(options) {
-    const moving = withMovingClients(options)
-    return { ...moving, workload: { ...moving.workload, holdMs: options.timing.promiseMs / 2 } }
+    const world = withFailoverClients(options)
+    return { ...world, workload: { ...world.workload, holdMs: options.timing.promiseMs / 2 } }
   },
   lengthInLeases: 5,
   round(stage) {

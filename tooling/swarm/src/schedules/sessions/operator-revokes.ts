@@ -1,6 +1,6 @@
 import { pathKey } from '../../base/path-key.ts'
 import { callAsOperator, drawSession } from '../../faults/admin-commands.ts'
-import { delayLink, estatesLag, withMovingClients } from '../failover/moves.ts'
+import { delayLink, estatesLag, withFailoverClients } from '../failover/failovers.ts'
 import type { Schedule } from '../script/schedule.ts'
 import { inRounds, type Stage } from '../script/stage.ts'
 
@@ -16,7 +16,7 @@ export const operatorRevokes: Schedule = inRounds({
   logsFaults: true,
   takesGrace: true,
   prepare: (options) => ({
-    ...withMovingClients(options),
+    ...withFailoverClients(options),
     connectionMs: options.timing.promiseMs,
     tunnelMs: Math.ceil(options.timing.promiseMs / 2),
   }),

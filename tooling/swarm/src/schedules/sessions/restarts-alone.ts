@@ -6,7 +6,7 @@ import type { WorldNode } from '../../base/world-node.ts'
 import { hasLocksBelow } from '../../client/behaviours/behaviour.ts'
 import { NO_CUTS_MS, type SwarmOptions } from '../../world/options.ts'
 import type { World } from '../../world/world.ts'
-import { withMovingClients } from '../failover/moves.ts'
+import { withFailoverClients } from '../failover/failovers.ts'
 import { type Schedule, type StagedNode, staged, voters, withTimeout } from '../script/schedule.ts'
 import { inRounds, type Stage } from '../script/stage.ts'
 
@@ -306,7 +306,7 @@ function singleNode(
 ): SwarmOptions {
   const { promiseMs } = options.timing
   return {
-    ...staged(withMovingClients(options), [...voters(1), ...late]),
+    ...staged(withFailoverClients(options), [...voters(1), ...late]),
     nodeLimits: { sessionLeaseMs: restartMs, drainMs: promiseMs / 2, restartMs },
     leasesDiffer: false,
     boundMs: options.boundMs + restartMs,

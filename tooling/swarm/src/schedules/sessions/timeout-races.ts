@@ -120,9 +120,9 @@ export const timeoutRaces: readonly Schedule[] = [
     at(random.pick([1, 3]), () => random.pick([[a], world.nodes]).forEach(restart))
   }),
   // The lease that the holder keeps outlasts any that `b` may still grant (C2).
-  registered('move-after-lowering', ({ b, world, random, at, silence }, holder) => {
+  registered('failover-after-lowering', ({ b, world, random, at, silence }, holder) => {
     changeTiming(world, random, { ...world.options.timing, sessionTimeoutMs: 0 })
-    at(0.5, () => holder.moveTo(b))
+    at(0.5, () => holder.failOverTo(b))
     at(1, () => silence(holder, b))
   }),
   registered('revoked-in-silence', (stage, holder) => {
@@ -130,37 +130,37 @@ export const timeoutRaces: readonly Schedule[] = [
     for (let count = 0; count < 6; count += 1) revokeOne(stage, false)
     stage.at(1, () => stage.restart(stage.random.pick(stage.others())))
   }),
-  registered('silent-after-move', ({ b, at, silence }, holder) => {
-    holder.moveTo(b)
+  registered('silent-after-failover', ({ b, at, silence }, holder) => {
+    holder.failOverTo(b)
     at(1, () => silence(holder, b))
   }),
-  // The `move` of route 2 reaches `a` after that of route 3. Then only `a` stays.
-  registered('moves-overtake', (stage, holder) => {
+  // The failover round of route 2 reaches `a` after that of route 3. Then only `a` stays.
+  registered('failovers-overtake', (stage, holder) => {
     const { a, b, c, at, silence } = stage
     loseLinkFor(stage, { from: b, to: a }, 1)
-    holder.moveTo(b)
-    at(0.5, () => holder.moveTo(c))
+    holder.failOverTo(b)
+    at(0.5, () => holder.failOverTo(c))
     at(2.5, () => silence(holder, b, c))
   }),
-  // The `move` of `b` reaches only `a`, and `b` dies. `c` could answer a poll, and then accepts the client.
-  registered('move-reaches-one', ({ a, b, c, at, when, loseLink }, holder) => {
+  // The failover round of `b` reaches only `a`, and `b` dies. `c` could answer a poll, and then accepts the client.
+  registered('failover-reaches-one', ({ a, b, c, at, when, loseLink }, holder) => {
     loseLink({ from: b, to: c })
-    holder.moveTo(b)
+    holder.failOverTo(b)
     at(0.4, () => b.crash())
     when(
       () => isActiveWithout(c, b),
       () =>
         at(0.3, () => {
           loseLink({ from: c, to: a })
-          holder.moveTo(c)
+          holder.failOverTo(c)
         }),
     )
   }),
   // The same, but the client dies, too. No later view restarts the poll of `a`.
-  registered('move-dies-with-client', ({ b, c, at, restart, loseLink }, holder) => {
+  registered('failover-dies-with-client', ({ b, c, at, restart, loseLink }, holder) => {
     const { starts } = b
     loseLink({ from: b, to: c, until: () => b.starts > starts })
-    holder.moveTo(b)
+    holder.failOverTo(b)
     at(0.4, () => {
       holder.client.crash(undefined)
       restart(b)

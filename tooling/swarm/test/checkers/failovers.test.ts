@@ -2,9 +2,9 @@ import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { describe, expect, test } from 'vitest'
 import type { MasteredFact, Process } from '../../src/base/facts.ts'
 import type { Checker } from '../../src/checkers/checker.ts'
+import { FailoverChecker } from '../../src/checkers/failovers.ts'
 import { createFirstOutcome } from '../../src/checkers/first-outcome.ts'
 import { createKeptPlaces } from '../../src/checkers/kept-places.ts'
-import { MoveChecker } from '../../src/checkers/moves.ts'
 import { createRouteSteps } from '../../src/checkers/route-steps.ts'
 import { createTrustedLocks } from '../../src/checkers/trusted-locks.ts'
 import { belief, grant, power, process } from './made-up.ts'
@@ -28,7 +28,7 @@ function routesOf(checker: Checker) {
 }
 
 describe('trusted-locks', () => {
-  function moving() {
+  function inFailover() {
     const checker = createTrustedLocks()
     const held = belief('c1', { trust: { until: 500 } })
     const { second } = routesOf(checker)
@@ -45,7 +45,7 @@ describe('trusted-locks', () => {
   }
 
   test('a route may go only when the trust has ended, or the next route serves', () => {
-    const { second, forget } = moving()
+    const { second, forget } = inFailover()
     expect(() => forget(499)).toThrow(/has freed session 1/)
     forget(500)
     second.hears({ kind: 'resumed' })
@@ -57,11 +57,11 @@ describe('trusted-locks', () => {
     [[{}, { session: 2 }], /2 times/],
     [[{ mode: 'PR' }], /has granted PR/],
   ])('the copies %j do not fit a trusted lock', (copies, words) => {
-    expect(() => moving().settle(copies)).toThrow(words)
+    expect(() => inFailover().settle(copies)).toThrow(words)
   })
 
   test('the last route has no records when the replay takes effect, and no copies after it', () => {
-    const { second, settle } = moving()
+    const { second, settle } = inFailover()
     settle([{}], [1])
     second.hears({ kind: 'replay' })
     settle([{}], [1])
@@ -90,7 +90,7 @@ describe('route-steps', () => {
   test('a route is continued only after the next one is confirmed', () => {
     const { first, second } = acting([n1, n2])
     const end = () => first.hears({ kind: 'closed', reason: 'continued' })
-    expect(end).toThrow(/has not moved on/)
+    expect(end).toThrow(/has not failed over/)
     second.calls(confirm)
     end()
   })
@@ -118,14 +118,14 @@ test('kept-places: a request has the place that its client names, unless it may 
   queue(8)
 })
 
-test('moves: only the lease of the confirmed route counts, and it must follow without a gap', () => {
-  const moves = new MoveChecker('c1')
-  moves.onEvent(1, { kind: 'pong', call: 1, sent: 0, authorityMs: 1_000 }, 5)
-  moves.onEvent(2, { kind: 'pong', call: 1, sent: 100, authorityMs: 500 }, 105)
-  moves.assertWithinLease(900)
-  expect(() => moves.onConfirm(2, confirm, 1_001)).toThrow(/after a gap/)
-  moves.onConfirm(2, confirm, 105)
-  expect(() => moves.assertWithinLease(900)).toThrow(/for longer/)
+test('failovers: only the lease of the confirmed route counts, and it must follow without a gap', () => {
+  const failovers = new FailoverChecker('c1')
+  failovers.onEvent(1, { kind: 'pong', call: 1, sent: 0, authorityMs: 1_000 }, 5)
+  failovers.onEvent(2, { kind: 'pong', call: 1, sent: 100, authorityMs: 500 }, 105)
+  failovers.assertWithinLease(900)
+  expect(() => failovers.onConfirm(2, confirm, 1_001)).toThrow(/after a gap/)
+  failovers.onConfirm(2, confirm, 105)
+  expect(() => failovers.assertWithinLease(900)).toThrow(/for longer/)
 })
 
 test('first-outcome: no node refuses a conversion that an earlier route has granted', () => {
@@ -138,7 +138,7 @@ test('first-outcome: no node refuses a conversion that an earlier route has gran
   first.hears(end(2, 'granted'))
   second.hears(end(3, 'refused'))
   expect(() => second.hears(end(2, 'refused'))).toThrow(/has had its effect/)
-  const detail = 'calls on a/r overlapped in a move'
+  const detail = 'calls on a/r overlapped in a failover'
   expect(() => second.hears({ kind: 'closed', reason: 'refused', detail })).toThrow(detail)
 })
 

@@ -1,10 +1,10 @@
-/** Session failovers (moves) that do not end normally. None may produce two holders, or block the cluster. */
+/** Session failovers that do not end normally. None may produce two holders, or block the cluster. */
 import { missingRecovery } from '../../world/conditions.ts'
 import { NO_CUTS_MS } from '../../world/options.ts'
 import type { Schedule } from '../script/schedule.ts'
 import { inRounds, type Stage } from '../script/stage.ts'
-import { withFrequentMoves } from './move-races.ts'
-import { delayLink } from './moves.ts'
+import { withFrequentFailovers } from './failover-races.ts'
+import { delayLink } from './failovers.ts'
 
 /** As `limits.md` states it. */
 const FAILOVER_MS_MAX = 60_000
@@ -19,7 +19,7 @@ export const nodeLeftBehind: Schedule = inRounds({
   name: 'node-left-behind',
   logsFaults: true,
   prepare(options) {
-    const world = withFrequentMoves(options)
+    const world = withFrequentFailovers(options)
     const names = { spaces: ['a'], hotNames: 2, hotShare: 100, modes: ['EX'] as const }
     return { ...world, sessions: 'near', workload: { ...world.workload, ...names } }
   },
@@ -34,35 +34,35 @@ export const nodeLeftBehind: Schedule = inRounds({
 })
 
 /** Clients close their sessions while their failovers wait for a member. A node dies before or after that. */
-export const clientsCloseInMoves: Schedule = inRounds({
-  name: 'clients-close-in-moves',
+export const clientsCloseInFailovers: Schedule = inRounds({
+  name: 'clients-close-in-failovers',
   logsFaults: true,
-  prepare: withFrequentMoves,
+  prepare: withFrequentFailovers,
   takesGrace: true,
   lengthInLeases: 4,
   round(stage) {
     const { promiseMs, random } = stage
-    closeMovers(stage)
+    closeInFailover(stage)
     stage.after(random.below(2 * promiseMs), () => delayLink(stage))
     stage.after(random.below(3 * promiseMs), () => random.pick(stage.others()).crash())
   },
 })
 
-function closeMovers(stage: Stage): void {
+function closeInFailover(stage: Stage): void {
   const { world, random } = stage
   for (const { client } of world.workingClients)
     if (client.isFailingOver && random.chance(1, 20)) client.later(0, () => client.close())
-  stage.after(POLL_MS, () => closeMovers(stage))
+  stage.after(POLL_MS, () => closeInFailover(stage))
 }
 
 /**
  * A proxy breaks each connection of one client in mid-failover. Then a node dies, and its resources must
  * become available again.
  */
-export const moveNeverEnds: Schedule = {
-  name: 'move-never-ends',
+export const failoverNeverEnds: Schedule = {
+  name: 'failover-never-ends',
   prepare(options) {
-    const world = withFrequentMoves(options)
+    const world = withFrequentFailovers(options)
     const { promiseMs } = world.timing
     // The world is long, so its clients are few and slow.
     const workload = { ...world.workload, thinkMs: promiseMs, holdMs: 8 * promiseMs }
@@ -79,7 +79,7 @@ export const moveNeverEnds: Schedule = {
   },
   run: (world, random) =>
     inRounds({
-      ...moveNeverEnds,
+      ...failoverNeverEnds,
       lengthInLeases: world.options.faultMs / world.options.timing.promiseMs,
       round: holdUpRecovery,
     }).run(world, random),
@@ -95,8 +95,8 @@ function holdUpRecovery(stage: Stage): void {
     () => findHolder() !== undefined,
     () => {
       const client = findHolder()
-      client?.breakMoves(true)
-      stage.atEnd(() => client?.breakMoves(false))
+      client?.breakFailovers(true)
+      stage.atEnd(() => client?.breakFailovers(false))
       const dying = random.pick(stage.others())
       stage.after(promiseMs, () => dying.crash())
       stage.expectRecovery(FAILOVER_MS_MAX + world.options.boundMs, () =>

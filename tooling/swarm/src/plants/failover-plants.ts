@@ -8,7 +8,7 @@ const openTree = 'packages/lock-engine/src/reclaim/open-tree.ts'
 const masterRoutes = 'packages/lock-engine/src/master/routes.ts'
 
 /** Bugs in session failover, from the attach to the last reclaim. */
-export const movePlants: readonly Bug[] = [
+export const failoverPlants: readonly Bug[] = [
   {
     name: 'no-room-for-failovers',
     file: 'packages/lock-engine/src/services/capacity.ts',
@@ -91,7 +91,7 @@ export const movePlants: readonly Bug[] = [
     replace: `const route = this.#context.routes.table.get(session)
     if (route !== undefined) route.isGivenUp = true
     this.#endedSessions.confirm(session)`,
-    note: 'a node that is left behind takes the end of a connection for the end of a program that has moved',
+    note: 'a node that is left behind takes the end of a connection for the end of a program that has failed over',
     schedule: 'node-left-behind',
   },
   {
@@ -100,32 +100,32 @@ export const movePlants: readonly Bug[] = [
     file: routes,
     find: '    this.table.delete(route)\n    this.#onFinished(route)\n',
     replace: '    this.table.delete(route)\n    this.#answerDue(route.id)\n',
-    note: 'a session that closes in its move keeps the names of a dead node closed',
-    schedule: 'clients-close-in-moves',
+    note: 'a session that closes in its failover keeps the names of a dead node closed',
+    schedule: 'clients-close-in-failovers',
   },
   {
-    name: 'move-without-limit',
+    name: 'failover-without-limit',
     file: routes,
     find: 'if (overdue !== undefined) this.ban(overdue.id, TOO_SLOW)',
     replace: '',
-    note: 'a session that begins its move again and again keeps the names of a dead node closed',
-    schedule: 'move-never-ends',
+    note: 'a session that begins its failover again and again keeps the names of a dead node closed',
+    schedule: 'failover-never-ends',
   },
   {
-    name: 'move-before-confirm',
+    name: 'failover-before-confirm',
     file: routeCalls,
     find: 'routes.limit.begin(route, now)',
     replace: 'routes.rounds.begin(FAILOVER, route, () => {})',
     note: 'an attach ends the last route, on which the client may still rely',
-    schedule: 'broken-moves',
+    schedule: 'broken-failovers',
   },
   {
-    name: 'move-ends-higher-routes',
+    name: 'failover-ends-higher-routes',
     file: routes,
     find: ' && route.number <= message.route',
     replace: '',
-    note: 'the late round of an earlier move ends the present route',
-    schedule: 'broken-moves',
+    note: 'the late round of an earlier failover ends the present route',
+    schedule: 'broken-failovers',
   },
   {
     name: 'replaced-route-keeps-records',
@@ -133,7 +133,7 @@ export const movePlants: readonly Bug[] = [
     find: 'while (entry !== undefined && entry.lone.size + entry.locks.size > 0) {',
     replace: 'while (false) {',
     note: 'the last node could report a lock that the client has given back since',
-    schedule: 'broken-moves',
+    schedule: 'broken-failovers',
   },
   {
     name: 'replaced-route-freed-at-once',
@@ -141,7 +141,7 @@ export const movePlants: readonly Bug[] = [
     find: 'this.#node.replace(route.session)\n      this.#startPoll(route)',
     replace: 'this.#node.replace(route.session)\n      this.#node.free(route.session)',
     note: 'the last node sweeps before the client has reclaimed',
-    schedule: 'broken-moves',
+    schedule: 'broken-failovers',
   },
   {
     name: 'records-of-old-route-dropped',
@@ -160,7 +160,7 @@ export const movePlants: readonly Bug[] = [
   *forgetStranded(): Job {`,
       },
     ],
-    note: 'a new master drops the record of a lock whose session has begun to move, and opens without it',
+    note: 'a new master drops the record of a lock whose session has begun to fail over, and opens without it',
     schedule: 'records-come-late',
   },
   {
@@ -186,7 +186,7 @@ export const movePlants: readonly Bug[] = [
     find: 'round.waitsFor.size > 0',
     replace: '(round.what !== FAILOVER && round.waitsFor.size > 0)',
     note: 'the replay begins while the last node still has its records',
-    schedule: 'broken-moves',
+    schedule: 'broken-failovers',
   },
   {
     name: 'serving-before-masters-answer',
@@ -194,7 +194,7 @@ export const movePlants: readonly Bug[] = [
     find: "enqueue({ kind: 'reclaims-end', session })",
     replace: "enqueue({ kind: 'reclaims-end', session })\n      this.#serve(route)",
     note: 'a route lets the last one sweep while its reclaims are on their way',
-    schedule: 'broken-moves',
+    schedule: 'broken-failovers',
   },
   {
     name: 'reclaim-lacks-its-place',

@@ -4,29 +4,29 @@ import type { Checker } from '../checkers/checker.ts'
 import type { WorkCounts } from './counts.ts'
 
 /** Counts what session failovers reclaim. A failover counts once the session has resumed at its new node. */
-export function createMoveCounter(counts: WorkCounts): Checker {
+export function createFailoverCounter(counts: WorkCounts): Checker {
   const replays = new DefaultMap<number, SessionCall[]>(() => [])
   return {
-    name: 'move-counter',
+    name: 'failover-counter',
     onCall({ session, call }) {
       const isAgain = call.kind === 'open-space' && call.again === true
       if (isAgain || call.kind === 'reclaim') replays.of(session).push(call)
     },
     onEvent({ session, event }) {
       if (event.kind !== 'resumed') return
-      counts.moves += 1
+      counts.failovers += 1
       for (const call of replays.get(session) ?? []) count(counts, call)
       replays.delete(session)
     },
-    onBlockedMove() {
-      counts.blockedMoves += 1
+    onBlockedFailover() {
+      counts.blockedFailovers += 1
     },
   }
 }
 
 function count(counts: WorkCounts, call: SessionCall): void {
   if (call.kind !== 'reclaim') {
-    counts.movedSpaces += 1
+    counts.reclaimedSpaces += 1
     return
   }
   counts.reclaimedPlaces += call.places.length

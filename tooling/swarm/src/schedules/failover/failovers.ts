@@ -1,4 +1,4 @@
-/** Sessions fail over (move) to other nodes with their locks, and something fails in the middle. */
+/** Sessions fail over to other nodes with their locks, and something fails in the middle. */
 
 import type { WorldNode } from '../../base/world-node.ts'
 import { restartGracefully } from '../../faults/absences.ts'
@@ -8,11 +8,11 @@ import { runWithoutFaults, type Schedule, staged, voters } from '../script/sched
 import { inRounds, type Stage } from '../script/stage.ts'
 
 /** An operator drains a node. The lock messages of one node, to one other node or to all, are lost for a while. */
-export const slowMoves: Schedule = inRounds({
-  name: 'slow-moves',
+export const slowFailovers: Schedule = inRounds({
+  name: 'slow-failovers',
   logsFaults: true,
   takesGrace: true,
-  prepare: withMovingClients,
+  prepare: withFailoverClients,
   lengthInLeases: 5,
   round: (stage, leader) =>
     whenDrained(stage, leader, (drained) => {
@@ -28,7 +28,7 @@ export const slowMoves: Schedule = inRounds({
 export const rollingRestarts: Schedule = inRounds({
   name: 'rolling-restarts',
   takesGrace: true,
-  prepare: (options) => ({ ...withMovingClients(options), mayLose: 'nothing' }),
+  prepare: (options) => ({ ...withFailoverClients(options), mayLose: 'nothing' }),
   lengthInLeases: 2,
   round(stage, leader) {
     const { random, world } = stage
@@ -47,7 +47,7 @@ const FAILURES_APART = 8
 export const oneNodeFails: Schedule = inRounds({
   name: 'one-node-fails',
   takesGrace: true,
-  prepare: (options) => ({ ...withMovingClients(options), mayLose: 'no lock' }),
+  prepare: (options) => ({ ...withFailoverClients(options), mayLose: 'no lock' }),
   lengthInLeases: FAILURES_APART,
   round(stage) {
     const { promiseMs, random } = stage
@@ -70,7 +70,7 @@ export const nextNodeFails: Schedule = inRounds({
   name: 'next-node-fails',
   logsFaults: true,
   takesGrace: true,
-  prepare: withMovingClients,
+  prepare: withFailoverClients,
   lengthInLeases: 5,
   round: (stage, leader) =>
     whenDrained(stage, leader, (drained) => {
@@ -83,12 +83,12 @@ export const nextNodeFails: Schedule = inRounds({
 })
 
 /** The connections of clients break often, while the lock messages between two nodes are late. The view stays. */
-export const brokenMoves: Schedule = inRounds({
-  name: 'broken-moves',
+export const brokenFailovers: Schedule = inRounds({
+  name: 'broken-failovers',
   logsFaults: true,
   takesGrace: true,
   prepare(options) {
-    const world = withMovingClients(options)
+    const world = withFailoverClients(options)
     const { promiseMs } = options.timing
     const workload = { ...world.workload, convertShare: 80, holdMs: promiseMs, hotShare: 50 }
     return { ...world, workload, connectionMs: promiseMs, faultMs: 20 * promiseMs }
@@ -104,7 +104,7 @@ export const brokenMoves: Schedule = inRounds({
 export const lateConversions: Schedule = inRounds({
   name: 'late-conversions',
   prepare(options) {
-    const world = brokenMoves.prepare(options)
+    const world = brokenFailovers.prepare(options)
     const { promiseMs } = options.timing
     const modes = ['CR', 'PR', 'PW', 'EX'] as const
     const values = { useValueShare: 100, writeShare: 90, notifyShare: 100, giveWayShare: 0 }
@@ -157,10 +157,10 @@ export const masterDiesUnheard: Schedule = inRounds({
  * Sessions with persistent locks fail over constantly, and the nodes clean up the earlier routes lock by
  * lock.
  */
-export const estatesMove: Schedule = {
-  name: 'estates-move',
+export const estatesFailOver: Schedule = {
+  name: 'estates-fail-over',
   prepare(options) {
-    const world = withMovingClients(options)
+    const world = withFailoverClients(options)
     const clients = options.clients.map(
       (client, place) => ({ ...client, kind: 'testator', place }) as const,
     )
@@ -177,7 +177,7 @@ export const estatesLag: Schedule = inRounds({
   name: 'estates-lag',
   takesGrace: true,
   prepare(options) {
-    const world = estatesMove.prepare(options)
+    const world = estatesFailOver.prepare(options)
     const { promiseMs } = options.timing
     const workload = {
       ...world.workload,
@@ -218,11 +218,11 @@ export const estatesComeLate: Schedule = inRounds({
 })
 
 /** The connections of clients break often, in a world with its own nodes, network and faults. */
-export const movesInFaults: Schedule = {
-  name: 'moves-in-faults',
+export const failoversInFaults: Schedule = {
+  name: 'failovers-in-faults',
   hasDrawnFaults: true,
   prepare(options) {
-    const { workload } = withMovingClients(options)
+    const { workload } = withFailoverClients(options)
     return {
       ...options,
       workload: { ...workload, convertShare: 60 },
@@ -233,7 +233,7 @@ export const movesInFaults: Schedule = {
 }
 
 /** Clients hold their locks for long. */
-export function withMovingClients(options: SwarmOptions): SwarmOptions {
+export function withFailoverClients(options: SwarmOptions): SwarmOptions {
   const { workload, timing } = options
   const terms = { ...workload.terms, demote: 30 }
   return {

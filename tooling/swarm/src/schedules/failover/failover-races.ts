@@ -1,4 +1,4 @@
-/** Session failovers (moves) that race with a view change or with the death of their client. */
+/** Session failovers that race with a view change or with the death of their client. */
 import type { Millis } from '@holdfast/primitives'
 import type { LockMode } from '@holdfast/session/internal'
 import type { WorldNode } from '../../base/world-node.ts'
@@ -8,7 +8,7 @@ import { drainNode } from '../../faults/drain.ts'
 import { NO_CUTS_MS, type SwarmOptions } from '../../world/options.ts'
 import { type Schedule, staged, voters, withGrace } from '../script/schedule.ts'
 import { hasMember, inRounds, type PathFilter, type Stage } from '../script/stage.ts'
-import { lateConversions, withMovingClients } from './moves.ts'
+import { lateConversions, withFailoverClients } from './failovers.ts'
 
 /**
  * Clients fail over to a node whose lock messages are lost. Then that node is partitioned, while these
@@ -16,7 +16,7 @@ import { lateConversions, withMovingClients } from './moves.ts'
  */
 export const nextNodeLost: Schedule = inRounds({
   name: 'next-node-lost',
-  prepare: withFrequentMoves,
+  prepare: withFrequentFailovers,
   takesGrace: true,
   lengthInLeases: 4,
   round(stage, leader) {
@@ -31,9 +31,9 @@ export const nextNodeLost: Schedule = inRounds({
 })
 
 /** A node dies, leaves or is drained. Its clients come late, and one link is slow at some time of the recovery. */
-export const movesInRecovery: Schedule = inRounds({
-  name: 'moves-in-recovery',
-  prepare: withFrequentMoves,
+export const failoversInRecovery: Schedule = inRounds({
+  name: 'failovers-in-recovery',
+  prepare: withFrequentFailovers,
   takesGrace: true,
   lengthInLeases: 4,
   round(stage) {
@@ -250,7 +250,7 @@ function writeAndUnlockUnacknowledged(stage: Stage): void {
 export const newcomerUnknown: Schedule = inRounds({
   name: 'newcomer-unknown',
   prepare: (options) => ({
-    ...staged(withFrequentMoves(options), [...voters(3), { name: 'n4', votes: 0, late: true }]),
+    ...staged(withFrequentFailovers(options), [...voters(3), { name: 'n4', votes: 0, late: true }]),
     connectionMs: options.timing.promiseMs / 3,
     joinsLater: true,
   }),
@@ -264,10 +264,10 @@ export const newcomerUnknown: Schedule = inRounds({
 })
 
 /** Writers die while their failovers wait for a member's response. */
-export const clientsDieInMoves: Schedule = inRounds({
-  name: 'clients-die-in-moves',
+export const clientsDieInFailovers: Schedule = inRounds({
+  name: 'clients-die-in-failovers',
   prepare(options) {
-    const world = lateConversions.prepare(withFrequentMoves(options))
+    const world = lateConversions.prepare(withFrequentFailovers(options))
     const plain = { modes: ['EX'] as const, convertShare: 30, closeShare: 0, noQueueShare: 0 }
     return { ...world, workload: { ...world.workload, ...plain }, faultMs: options.faultMs }
   },
@@ -312,14 +312,14 @@ function hangClientsOf(stage: Stage, node: WorldNode, drawMs: () => Millis): voi
 
 /** One NL holder and seven workers use value blocks. Only the script breaks their connections. */
 function withWorkers(options: SwarmOptions, change: Partial<WorkloadOptions>): SwarmOptions {
-  const world = lateConversions.prepare(withFrequentMoves(options))
+  const world = lateConversions.prepare(withFrequentFailovers(options))
   const workload = { ...world.workload, closeShare: 0, leaveShare: 0, ...change }
   return { ...world, workload, connectionMs: NO_CUTS_MS, faultMs: 12 * options.timing.promiseMs }
 }
 
 /** Eight clients hold their locks for long, and each connection lasts about one lease duration. */
-export function withFrequentMoves(options: SwarmOptions): SwarmOptions {
-  const world = withMovingClients(options)
+export function withFrequentFailovers(options: SwarmOptions): SwarmOptions {
+  const world = withFailoverClients(options)
   const clients = world.clients.flatMap((client) => [client, client, client, client])
   const more = clients.slice(world.clients.length, 8).map((client, at) => {
     const place = world.clients.length + at

@@ -5,14 +5,14 @@ import { Violation } from './checker.ts'
 import type { IsExempt } from './exemptions.ts'
 import { GrantedLease } from './granted-lease.ts'
 
-const NAME = 'moves'
+const NAME = 'failovers'
 
 /**
  * Checks one session's failovers from the traffic on its connections, on the client's clock. The client's
  * lease never outlasts the one granted by its current node, or named to it. The client reclaims nothing after a gap between
  * leases. No master lacks a lock that the client reclaims in time.
  */
-export class MoveChecker {
+export class FailoverChecker {
   readonly #client: string
   /**
    * Lease expiry per connection. A node may have read a ping as soon as it was sent, so the lease may count
@@ -54,7 +54,7 @@ export class MoveChecker {
   /** Call this when the client receives the end of its session while its lease is still valid. */
   assertKept(isExempt: IsExempt, detail = ''): void {
     if (!/^(no master has|lock \d+ of the ledger|the ledger has)|out of turn/.test(detail)) return
-    if (isExempt('moved-through-lost-view', { detail })) return
-    throw new Violation(NAME, `${this.#client} lost its session in a move: ${detail}`)
+    if (isExempt('failed-over-through-lost-view', { detail })) return
+    throw new Violation(NAME, `${this.#client} lost its session in a failover: ${detail}`)
   }
 }

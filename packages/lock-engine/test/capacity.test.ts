@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { LoneTable } from '../src/lone/lone-table.ts'
+import { CompactTable } from '../src/compact/compact-table.ts'
 import { Capacity } from '../src/services/capacity.ts'
 import { World } from './harness/world.ts'
 
@@ -35,7 +35,7 @@ test('a node without locks takes none while something else fills its memory', ()
 })
 
 test.each([
-  ['lone locks', {}, 160],
+  ['compact locks', {}, 160],
   ['locks with an owner', { owner: 'billing' }, 10],
 ])('a node forgets the names of %s at once when they are too many', (_, options, kept) => {
   const world = new World({ limits: { locksMax: 160 } })
@@ -94,8 +94,8 @@ test('a master whose memory is short refuses further locks of other nodes, until
   world.hold(there, 'a', 'PR')
 })
 
-test('the table of lone locks forgets the shared records of lockspaces that were used once', () => {
-  const table = new LoneTable()
+test('the table of compact locks forgets the shared records of lockspaces that were used once', () => {
+  const table = new CompactTable()
   const share = (space: string) => table.share({ space, era: 1, takenOver: 0, entryAt: 1 })
   const first = share('first')
   share('second')

@@ -85,7 +85,7 @@ test('the locks of a session that has ended are freed in portions, and others ar
   expect(outcomes(last)).toEqual(['granted EX'])
 })
 
-test('a lone lock of an ended session is free before its turn comes, and its next token is higher', () => {
+test('a compact lock of an ended session is free before its turn comes, and its next token is higher', () => {
   const world = new World({ limits: { portion: 10 } })
   const [gone, next] = [world.session(1), world.session(1)]
   for (let count = 0; count < crowd; count += 1) world.request(gone, `r${count}`, 'EX')

@@ -28,7 +28,7 @@ function started(loneLocks: boolean): LockEngine {
   return engine
 }
 
-test.each([true, false])('the master counts waits and holds (lone locks: %s)', (loneLocks) => {
+test.each([true, false])('the master counts waits and holds (compact locks: %s)', (loneLocks) => {
   const engine = started(loneLocks)
   const request = (session: number, now: number): void => {
     const call = { ...plain, kind: 'request', call: 1, lock: 1, resource, mode: 'EX' } as const

@@ -15,7 +15,7 @@ const shapes: readonly Shape[] = [
   { name: 'repeated', nodes: 3, resources: 3, steps: 1200, repeats: true, lives: 60 },
   { name: 'portions', nodes: 3, resources: 4, steps: 1200, portion: 1, lives: 80 },
   {
-    name: 'lone locks',
+    name: 'compact locks',
     nodes: 3,
     resources: 4,
     steps: 600,
@@ -25,7 +25,7 @@ const shapes: readonly Shape[] = [
     lives: 300,
   },
   {
-    name: 'lone locks and trees',
+    name: 'compact locks and trees',
     nodes: 2,
     resources: 4,
     steps: 400,

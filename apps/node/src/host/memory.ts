@@ -6,7 +6,7 @@ import type { NodeEvent } from '../options/events.ts'
 import { heapBytesMax, MIB } from './heap-size.ts'
 
 /**
- * Memory budgeted per lock. An uncontended lock in compact form (lone lock) takes under a tenth of this. It
+ * Memory budgeted per lock. A compact lock takes under a tenth of this. It
  * grows to full size on a conversion, a second lock on its resource, or a migration, and the node cannot
  * refuse all of those.
  */

@@ -3,7 +3,7 @@
  * deadline. That costs more than an uncontended lock. A *short turn* is one call and its response, and visits nothing.
  * It omits no work while these hold:
  *
- * - Q1: The call is a request or an unlock of a lone lock, or a ping that extends a running lease. These affect no other
+ * - Q1: The call is a request or an unlock of a compact lock, or a ping that extends a running lease. These affect no other
  *   session, and start no timer. Only the retirement of an idle name, and the early proposal of new fencing tokens,
  *   wait for the next ordinary turn.
  * - Q2: The node's lease is valid (N1), and the deadline of the last ordinary turn has not come. So no work is due.

@@ -61,7 +61,7 @@ test('the metrics show waiters, conversions, losses and the traffic with a witne
   const lock = await space.acquire('a')
   await lock.convert('PR')
   space.enqueue({ name: 'a', mode: 'EX', alone: true })
-  await space.acquire('lone')
+  await space.acquire('compact')
   const above0 = '[0.]*[1-9]'
   const expectLine = (line: string): Promise<void> =>
     expect

@@ -35,7 +35,7 @@ function watchMessages(): () => string[] {
   return () => mock.calls.slice(from).flatMap(([, one]) => (isOfWork(one) ? [one.kind] : []))
 }
 
-/** Holds the names for a moment. A lone lock takes one row in the tables of all nodes, and any other lock more. */
+/** Holds the names for a moment. A compact lock takes one row in the tables of all nodes, and any other lock more. */
 async function rowsFor(cluster: Cluster, names: readonly string[], options = {}): Promise<number> {
   const rows = () => nodes.reduce((sum, node) => sum + node.rowCount(), 0)
   const before = rows()
@@ -78,9 +78,9 @@ test.each([
   { label: 'für Müller' },
   { signal: new AbortController().signal },
   { mode: 'PR' },
-])('a call with %o that is granted at once is a lone lock', async (options) => {
+])('a call with %o that is granted at once is a compact lock', async (options) => {
   const cluster = await warm()
-  expect(await rowsFor(cluster, namesOf('lone'), options)).toBeLessThanOrEqual(30)
+  expect(await rowsFor(cluster, namesOf('compact'), options)).toBeLessThanOrEqual(30)
   expect(await rowsFor(cluster, namesOf('full'), { useValue: true })).toBeGreaterThan(60)
   await using embedded = await nodes[0].connect()
   await pairs(embedded, ['own', 'own'])

@@ -142,11 +142,11 @@ test('a call during a long step is granted afterwards, with a token that rises',
   const cluster = new SlowCluster()
   cluster.hold('n1', { persistent: true })
   const [holder, next] = [cluster.session('n1'), cluster.session('n1')]
-  const first = cluster.request('n1', holder, 1, 'lone')
+  const first = cluster.request('n1', holder, 1, 'compact')
   cluster.run(50)
   beginStep(cluster)
   cluster.call('n1', holder, { kind: 'unlock', lock: 1 })
-  const second = cluster.request('n1', next, 1, 'lone')
+  const second = cluster.request('n1', next, 1, 'compact')
   expect(cluster.completion('n1', next, second)).toBeUndefined()
   finishStep(cluster)
   expect(cluster.completion('n1', next, second)?.token).toBeGreaterThan(

@@ -36,7 +36,7 @@ function recoveryMs(terms, callsPerTurn: number, boundMs: number): number {
 
 test.each([
   ['locks with value blocks', { useValue: true }],
-  ['lone locks', { alone: true }],
+  ['compact locks', { alone: true }],
 ])('a node reports its %s in time, although a program takes ever more', (_, terms) => {
   const quietMs = recoveryMs(terms, 0, 20_000)
   expect(quietMs).toBeGreaterThan(20)

@@ -53,7 +53,7 @@ describe('queries at real nodes', () => {
   test('find the resources with waits, and those with a text in their names', async () => {
     const [first, second, third] = clusters
     const space = first?.lockspace('sought')
-    await using _lone = await space?.acquire('größe/1')
+    await using _compact = await space?.acquire('größe/1')
     await using parent = await space?.acquire('tree')
     await using _child = await space?.acquire('größe/2', { parent })
     const waiting = second?.lockspace('sought').enqueue({ name: 'tree', mode: 'PR' })
@@ -67,7 +67,7 @@ describe('queries at real nodes', () => {
     await waiting?.unlock()
   })
 
-  test('find a lone lock once, although a waiter comes during the search', async () => {
+  test('find a compact lock once, although a waiter comes during the search', async () => {
     const space = clusters[0]?.lockspace('once')
     await using a = await space?.acquire('a')
     await using b = await space?.acquire('b')

@@ -2,7 +2,7 @@
  * The lock engine: the lock tables of one node.
  *
  * A tag such as `G2` refers to an invariant in a file header: H holder table, G master table, D directory, W
- * adoptions, B deadlock search, E reclaims, F fencing tokens, L lone locks, O open lockspaces, S takeover
+ * adoptions, B deadlock search, E reclaims, F fencing tokens, L compact locks, O open lockspaces, S takeover
  * steps.
  *
  * Holders (the nodes whose sessions have the locks), directory nodes and masters exchange messages:
@@ -16,9 +16,9 @@
  * network message. `dispatch.ts` routes each message to its table, and `protocol/` defines those not shown
  * here.
  *
- * Most locks need no message at all: `session-inputs.ts` first offers each call to `lone/`, the fast path for
- * uncontended locks in compact form (lone locks). This file expands (*unfolds*) a lone lock before handling a
- * message about its name, and offers `appointed` to `lone/`, too. The modules make
+ * Most locks need no message at all: `session-inputs.ts` first offers each call to `compact/`, the fast path for
+ * compact locks. This file expands (*unfolds*) a compact lock before handling a
+ * message about its name, and offers `appointed` to `compact/`, too. The modules make
  * these synchronous calls:
  *
  *     holder       ──► master        is this node the master? (`masteryOf`)
@@ -26,7 +26,7 @@
  *     directory    ──► master        is this node the master? Become the master; serve this lookup as a request
  *     master       ──► deadlock      watch this lock
  *                  ──► remastering   a node has used that tree
- *     lone         ──► holder        add, remove, fold and unfold a lock (`LoneIndex`); read the sessions
+ *     compact      ──► holder        add, remove, fold and unfold a lock (`CompactIndex`); read the sessions
  *                  ──► master        remove a tree, or restore it with its copy; read the copies
  *                  ──► directory     may this node master the name? Add or delete its entry; record its token counter
  *                  ──► remastering   do other nodes use this name?
@@ -34,16 +34,18 @@
  *     reclaim      ──► holder        create or drop the records of a session; `onReclaimed`, `onGone`
  *                  ──► master        rebind a copy, or free it; `takeover/` accepts it in a closed tree
  *                  ──► directory     who masters this name? Take it over
- *                  ──► lone          unfold this lock, or this name
+ *                  ──► compact       unfold this lock, or this name
  *     deadlock     ──► master        read the queues; deny the victim
  *                  ──► holder        read the pending calls
- *     spaces       ──► holder, lone  take the locks that keep a lockspace open; read and free the locks of a session
- *     queries      ──► master, lone  read the locks
+ *     spaces       ──► holder        take the locks that keep a lockspace open; read and free the locks of a session
+ *                  ──► compact       likewise
+ *     queries      ──► master        read the locks
+ *                  ──► compact       likewise
  *                  ──► holder        purge the orphans
  *     remastering  ──► master        count the locks of a tree
  *     saved        ──► holder        read the locks; request a saved lock again; `restoreGrant`
  *                  ──► master        read the copies; `restoreGrant`
- *                  ──► lone          unfold this lock
+ *                  ──► compact       unfold this lock
  *     takeover     ──► each module   rewrite the tables, or announce the view (`takeover-steps.ts`)
  *
  * Only `takeover/` writes to the locks of another table. Through the shared `services/`, a table sends
@@ -67,10 +69,10 @@ import {
   resourceOf,
   type SessionCounts,
 } from '../inspect/reports.ts'
+import { tokenOfCompact } from '../model/compact-lock.ts'
 import { defaultLimits, type EngineLimits } from '../model/limits.ts'
 import { reservedSession } from '../model/lock-id.ts'
 import { lockModes } from '../model/lock-mode.ts'
-import { tokenOfLone } from '../model/lone-lock.ts'
 import type { EngineEvent, LockCall, ResourceName } from '../model/messages.ts'
 import { isPlainLabel } from '../model/plain-calls.ts'
 import type { EngineView } from '../model/view.ts'
@@ -100,7 +102,7 @@ export interface LockEngineOptions {
   /** Decides when trees move to another master. */
   readonly mastery?: Partial<MasteryTuning>
   /**
-   * Whether uncontended local locks are stored in compact form (see `lone/`). Default true. Tests turn it off
+   * Whether uncontended local locks are stored in compact form (see `compact/`). Default true. Tests turn it off
    * to verify that it affects only speed and memory.
    */
   readonly loneLocks?: boolean
@@ -147,15 +149,15 @@ class Engine implements LockEngine {
   }
 
   #tick(now: Instant): void {
-    const { longWork, queries, lone, masters, holders, search } = this.#tables
+    const { longWork, queries, compact, masters, holders, search } = this.#tables
     longWork.proceed(() => this.#tables.handleOwnMessages())
     queries.tick()
-    lone.idle.tick()
+    compact.idle.tick()
     masters.trees.retireIdle()
     holders.tick()
     search.tick(now)
     const full = Math.max(holders.registry.locks.size, masters.copies.size)
-    const warning = this.#sizeWarning.check(holders.lone.count + lone.masterHalves.size, full)
+    const warning = this.#sizeWarning.check(holders.compact.count + compact.masterHalves.size, full)
     if (warning !== undefined) this.#tables.observe(warning)
     // Remastering needs a new view, which would restart a recovery in progress.
     if (this.#tables.isOpen) this.#proposeMoves(now)
@@ -170,11 +172,11 @@ class Engine implements LockEngine {
   }
 
   #onReceived(from: NodeId, epoch: Epoch, message: unknown): void {
-    const { view, lone, search, queries, now } = this.#tables
+    const { view, compact, search, queries, now } = this.#tables
     if (isLockMessage(message)) {
-      lone.unfoldNamedIn(from, message)
+      compact.unfoldNamedIn(from, message)
       const isAppointed = message.kind === 'appointed' && epoch === view.epoch
-      if (!isAppointed || !lone.takeAppointed(from, message))
+      if (!isAppointed || !compact.takeAppointed(from, message))
         dispatch(this.#tables, { from, epoch, message })
     } else if (isDeadlockMessage(message)) {
       if (epoch === view.epoch) search.onMessage(from, message, now)
@@ -205,7 +207,7 @@ class Engine implements LockEngine {
   }
 
   deadline(): Instant | undefined {
-    const { now, longWork, masters, holders, search, activity, queries, lone } = this.#tables
+    const { now, longWork, masters, holders, search, activity, queries, compact } = this.#tables
     if (!longWork.isOver) return now
     return earliestOf(
       masters.deadline(),
@@ -213,7 +215,7 @@ class Engine implements LockEngine {
       search.deadline(),
       this.#tables.isOpen ? activity.deadline() : undefined,
       queries.deadline(),
-      lone.idle.deadline(),
+      compact.idle.deadline(),
     )
   }
 
@@ -226,7 +228,7 @@ class Engine implements LockEngine {
     const isWrong = !lockModes.includes(mode) || typeof notify !== 'boolean' || !isPlainLabel(label)
     if (isWrong || this.#tables.view === noView || this.#sessions.isLeaving(session))
       return undefined
-    const lone = this.#tables.lone.take(session, {
+    const compact = this.#tables.compact.take(session, {
       lock,
       resource,
       mode,
@@ -234,19 +236,19 @@ class Engine implements LockEngine {
       alone: true,
       label,
     })
-    return lone && (tokenOfLone(lone) ?? 'no-token')
+    return compact && (tokenOfCompact(compact) ?? 'no-token')
   }
 
   completeNow(session: number, call: LockCall, now: Instant): EngineEvent | undefined {
     invariant(!this.#steps.isPaused, 'no call completes during a step of recovery') // S1
     this.#tables.now = now
     if (this.#tables.view === noView || this.#sessions.isLeaving(session)) return undefined
-    return this.#tables.lone.call(session, call)
+    return this.#tables.compact.call(session, call)
   }
 
   freeNow(session: number, lock: number, now: Instant): boolean {
     this.#tables.now = now
-    return !this.#sessions.isLeaving(session) && this.#tables.lone.free(session, lock)
+    return !this.#sessions.isLeaving(session) && this.#tables.compact.free(session, lock)
   }
 
   // --- the tables, as recovery drives them ----------------------------------------------------------
@@ -324,7 +326,7 @@ class Engine implements LockEngine {
   }
 
   get #mastersNoLock(): boolean {
-    return this.#tables.masters.copies.size + this.#tables.lone.masterHalves.size === 0
+    return this.#tables.masters.copies.size + this.#tables.compact.masterHalves.size === 0
   }
 
   get reserved(): LockEngine['reserved'] {
@@ -352,8 +354,8 @@ class Engine implements LockEngine {
   }
 
   get hasOnlyOrphans(): boolean {
-    const { holders, masters, lone } = this.#tables
-    return holders.isQuiet && lone.masterHalves.size === 0 && masters.copies.areAllOrphans
+    const { holders, masters, compact } = this.#tables
+    return holders.isQuiet && compact.masterHalves.size === 0 && masters.copies.areAllOrphans
   }
 
   get hasOrphans(): boolean {
@@ -440,7 +442,7 @@ class Engine implements LockEngine {
 
   checkInvariants(): void {
     checkTables(this.#tables.masters, this.#tables.holders)
-    this.#tables.lone.reader.check()
+    this.#tables.compact.reader.check()
   }
 
   describe(): string {

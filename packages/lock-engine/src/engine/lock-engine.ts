@@ -202,7 +202,7 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   restore(session: number, lock: SavedLock | SavedRequest, now: Instant): boolean
   /**
    * Snapshots the value blocks of a single-node cluster. A writer outside these sessions invalidates its
-   * value. Lone locks have none. `hasAllValues` is false if some did not fit.
+   * value. Compact locks have none. `hasAllValues` is false if some did not fit.
    */
   saveValues(sessions: Iterable<number>): {
     readonly values: readonly SavedValue[]

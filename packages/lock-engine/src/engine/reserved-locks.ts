@@ -35,8 +35,8 @@ export class ReservedLocks {
   }
 
   claimOf(session: number, number: number, space: string): string | undefined {
-    const { lone, holders } = this.#tables
-    lone.unfoldOne(session, number)
+    const { compact, holders } = this.#tables
+    compact.unfoldOne(session, number)
     const lock = holders.registry.lockOf(session, number)
     if (lock?.granted === undefined || lock.isReclaiming || lock.unlock !== undefined)
       return undefined
@@ -57,10 +57,10 @@ export class ReservedLocks {
   }
 
   backingOf(session: number, number: number): LockBacking | undefined {
-    const { lone, holders } = this.#tables
+    const { compact, holders } = this.#tables
     const name = this.#nameOf(session, number)
     if (name === undefined) return undefined
-    lone.unfoldOne(session, number)
+    compact.unfoldOne(session, number)
     const lock = holders.registry.lockOf(session, number)
     if (lock?.granted === undefined || lock.unlock !== undefined) return { name }
     const text = backingClaimOf(lock, lock.granted, name)
@@ -133,8 +133,8 @@ export class ReservedLocks {
   }
 
   #place(key: ResourceKey): void {
-    const { masters, lone } = this.#tables
-    lone.unfoldKey(rootOf(key))
+    const { masters, compact } = this.#tables
+    compact.unfoldKey(rootOf(key))
     const tree = masters.trees.treeOf(key)
     if (tree?.state === 'open') masters.placeholders.place(masters.trees.resourceIn(tree, key))
   }

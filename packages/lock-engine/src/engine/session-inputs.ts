@@ -107,9 +107,9 @@ export class SessionInputs {
   }
 
   #call(session: number, call: Exclude<EngineCall, LeaveCall>): void {
-    const { lone, holders, spaces, queries, reclaims } = this.#tables
+    const { compact, holders, spaces, queries, reclaims } = this.#tables
     if ('lock' in call) {
-      const completion = lone.call(session, call)
+      const completion = compact.call(session, call)
       if (completion !== undefined) this.#tables.event(session, completion)
       else if (reclaims.holder.mayRepeat(session, call)) holders.calls.call(session, call)
     } else if (call.kind === 'open-space') spaces.open(session, call)
@@ -123,7 +123,7 @@ export class SessionInputs {
   }
 
   #revoke(session: number, locks: readonly number[]): void {
-    for (const lock of locks) this.#tables.lone.unfoldOne(session, lock)
+    for (const lock of locks) this.#tables.compact.unfoldOne(session, lock)
     this.#tables.holders.calls.revoke(session, locks)
   }
 
@@ -134,12 +134,12 @@ export class SessionInputs {
   }
 
   #close(session: number): void {
-    const { lone, holders, spaces, queries } = this.#tables
-    const locks = holders.lone.of(session)
+    const { compact, holders, spaces, queries } = this.#tables
+    const locks = holders.compact.of(session)
 
     this.#tables.reclaims.end(session)
     holders.calls.closeSession(session)
-    if (locks !== undefined && locks.size > 0) this.#tables.begin(lone.freeAll(session, locks))
+    if (locks !== undefined && locks.size > 0) this.#tables.begin(compact.freeAll(session, locks))
     this.#tables.graph.tasks.forget(session)
     spaces.sessionEnded(session)
     queries.sessionEnded(session)

@@ -4,12 +4,12 @@
 
 import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
 import { Fifo } from '@holdfast/primitives/internal'
+import { CompactLocks } from '../compact/compact-locks.ts'
 import { DeadlockSearch, type SearchFact } from '../deadlock/deadlock-search.ts'
 import type { SearchLimits } from '../deadlock/search-limits.ts'
 import { TablesGraph } from '../deadlock/tables-graph.ts'
 import { Directory } from '../directory/directory.ts'
 import { HolderTable } from '../holder/holder-table.ts'
-import { LoneLocks } from '../lone/lone-locks.ts'
 import type { MasterServices } from '../master/master-services.ts'
 import { MasterTable } from '../master/master-table.ts'
 import type { Freed, MasterCopy, Resource } from '../master/resource.ts'
@@ -35,13 +35,13 @@ import { LongWork } from '../services/long-work.ts'
 import { Proposals } from '../services/proposals.ts'
 import type { EngineFact, EngineMessage } from '../services/services.ts'
 import { Spaces } from '../spaces/spaces.ts'
+import { CompactTakeover } from '../takeover/compact-takeover.ts'
 import { CurrentTakeovers } from '../takeover/current-takeovers.ts'
 import { DirectoryTakeover } from '../takeover/directory-takeover.ts'
 import type { EndedAdopters } from '../takeover/ended-adopters.ts'
 import { HolderTakeover } from '../takeover/holder-takeover.ts'
 import { InheritedOrphans } from '../takeover/inherited-orphans.ts'
 import type { LockTables } from '../takeover/lock-tables.ts'
-import { LoneTakeover } from '../takeover/lone-takeover.ts'
 import { MasterTakeover } from '../takeover/master-takeover.ts'
 import type { MovedTrees } from '../takeover/moved-trees.ts'
 import { dispatch } from './dispatch.ts'
@@ -65,7 +65,7 @@ interface Takeovers {
   readonly master: MasterTakeover
   readonly holder: HolderTakeover
   readonly directory: DirectoryTakeover
-  readonly lone: LoneTakeover
+  readonly compact: CompactTakeover
   readonly orphans: InheritedOrphans
 }
 
@@ -80,7 +80,7 @@ export class Tables implements MasterServices, LockTables {
   readonly directory: Directory
   readonly holders: HolderTable
   readonly times: LockTimes = createLockTimes()
-  readonly lone: LoneLocks
+  readonly compact: CompactLocks
   readonly search: DeadlockSearch
   readonly spaces: Spaces
   readonly activity: Activity
@@ -114,19 +114,19 @@ export class Tables implements MasterServices, LockTables {
       (key) => this.masters.masteryOf(key),
       (lock) => this.queries.onAnswered(lock),
     )
-    this.lone = new LoneLocks(this, this, loneLocks)
+    this.compact = new CompactLocks(this, this, loneLocks)
     this.takeover = {
       current: new CurrentTakeovers(),
       master: new MasterTakeover(this, this.masters),
       holder: new HolderTakeover(this, this.holders),
-      directory: new DirectoryTakeover(this, this.directory, this.lone),
-      lone: new LoneTakeover(this),
+      directory: new DirectoryTakeover(this, this.directory, this.compact),
+      compact: new CompactTakeover(this),
       orphans: new InheritedOrphans(this),
     }
     this.graph = new TablesGraph(this, this.masters, this.holders.registry)
     this.search = new DeadlockSearch(this.graph, this, search)
     this.spaces = new Spaces(this)
-    this.locks = new MasteredLocks(this.masters, this.lone.reader)
+    this.locks = new MasteredLocks(this.masters, this.compact.reader)
     this.queries = new Queries(this, this.locks, this.holders.calls)
     this.holders.openSession(internalSession, 'lockspaces')
   }
@@ -294,9 +294,9 @@ export class Tables implements MasterServices, LockTables {
   }
 
   get rowCount(): number {
-    const { holders, masters, lone, directory } = this
-    const names = masters.trees.size + lone.names.size + directory.entries.size
-    return holders.registry.locks.size + masters.copies.size + lone.holderHalves.size + names
+    const { holders, masters, compact, directory } = this
+    const names = masters.trees.size + compact.names.size + directory.entries.size
+    return holders.registry.locks.size + masters.copies.size + compact.holderHalves.size + names
   }
 }
 

@@ -14,11 +14,11 @@ import type { Instant, NodeId } from '@holdfast/primitives'
 import { chain } from '@holdfast/primitives/internal'
 import { rootOf } from '../model/resource-key.ts'
 import type { EngineView } from '../model/view.ts'
-import { isLoneTransfer, type LoneTransfer } from '../protocol/lone-transfer.ts'
+import { type CompactTransfer, isCompactTransfer } from '../protocol/compact-transfer.ts'
 import { isTransferRecord, type Transfer, type TransferRecord } from '../protocol/transfer.ts'
 import { visitsPerClaim } from '../reclaim/batch-verdicts.ts'
 import type { Job } from '../services/long-work.ts'
-import { acceptBatch } from '../takeover/lone-arrivals.ts'
+import { acceptBatch } from '../takeover/compact-arrivals.ts'
 import { changeTo, lostWithoutLeaving } from '../takeover/rule.ts'
 import type { Portion, Rest } from './lock-engine.ts'
 import { noView, type Tables } from './tables.ts'
@@ -56,7 +56,7 @@ export class TakeoverSteps {
     const died = lostWithoutLeaving(change.lost, view, before)
     yield* tables.holders.pause()
     for (const node of change.lost) if (!died.includes(node)) yield* takeover.orphans.take(node)
-    yield* takeover.lone.install(change)
+    yield* takeover.compact.install(change)
     takeover.current.install(change)
     tables.setView(view)
     tables.activity.install(view, tables.now)
@@ -69,7 +69,7 @@ export class TakeoverSteps {
     yield* takeover.holder.install(change, transfers)
     yield* takeover.master.install(change, transfers)
     yield* takeover.holder.report(transfers)
-    for (const batch of yield* takeover.lone.batches.send(change, transfers)) {
+    for (const batch of yield* takeover.compact.batches.send(change, transfers)) {
       this.#acceptBatch(view.self, batch)
       yield* batch.names.map(() => undefined)
     }
@@ -80,7 +80,7 @@ export class TakeoverSteps {
     })
 
     this.#lockTransfers = transfers.reverse()
-    this.#entries = chain(takeover.directory.entries(), takeover.lone.entries(change))
+    this.#entries = chain(takeover.directory.entries(), takeover.compact.entries(change))
   }
 
   transfers(): Portion {
@@ -110,24 +110,24 @@ export class TakeoverSteps {
    */
   accept(from: NodeId, record: unknown): void {
     if (isTransferRecord(record)) this.#acceptOne(from, record)
-    else if (isLoneTransfer(record) && (!record.isReport || record.holder === from))
+    else if (isCompactTransfer(record) && (!record.isReport || record.holder === from))
       this.#acceptBatch(from, record)
     else this.#tables.observe({ kind: 'rejected', from, reason: 'not a transfer record' })
   }
 
-  #acceptBatch(from: NodeId, batch: LoneTransfer): void {
+  #acceptBatch(from: NodeId, batch: CompactTransfer): void {
     this.#tables.countVisits(batch.names.length * visitsPerClaim)
     for (const record of acceptBatch(this.#tables, from, batch)) this.#acceptOne(from, record)
   }
 
   #acceptOne(from: NodeId, record: TransferRecord): void {
-    const { view, directory, lone, takeover } = this.#tables
+    const { view, directory, compact, takeover } = this.#tables
     const { key, takenOver } = record
     if (record.kind === 'final-write' && record.adopted?.holder === view.self)
       takeover.holder.onAdopterEnded(from, record.adopted)
     if (record.kind === 'entry' && record.master !== view.self) {
-      // A lone lock has no entry at its own node. It gets one now, so that an outdated report cannot count (L1).
-      lone.unfoldKey(key)
+      // A compact lock has no entry at its own node. It gets one now, so that an outdated report cannot count (L1).
+      compact.unfoldKey(key)
       takeover.directory.accept(key, record, record.toldIn)
     } else if (record.kind === 'entry' && from === view.self) {
       // This node masters the name, and is its directory node from now on (D2).
@@ -137,14 +137,14 @@ export class TakeoverSteps {
       // learn of that tree (D1).
       this.#tables.send(from, { kind: 'taken', key, takenOver })
     } else if (takeover.current.isAwaited(key, takenOver)) {
-      lone.unfoldKey(rootOf(key)) // L7
+      compact.unfoldKey(rootOf(key)) // L7
       const root = takeover.master.accept(from, record)
       if (root !== undefined) directory.index(root, { master: view.self, takenOver })
     }
   }
 
   *activate(): Job {
-    yield* this.#tables.takeover.lone.activate()
+    yield* this.#tables.takeover.compact.activate()
     yield* this.#tables.takeover.master.activate()
     yield* this.#tables.spaces.onActivated()
     yield* this.#handleOwnMessages()
@@ -155,7 +155,7 @@ export class TakeoverSteps {
     this.#tables.reclaims.onTransfersDone()
     takeover.current.open()
     this.#tables.proposals.onOpen(this.#tables.now)
-    yield* takeover.lone.open()
+    yield* takeover.compact.open()
     yield* takeover.master.open()
     yield* takeover.directory.open()
     yield* this.#tables.reserved.open()

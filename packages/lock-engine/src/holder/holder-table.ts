@@ -34,6 +34,7 @@ import {
   onUnlocked,
   takeReclaimed,
 } from './answers.ts'
+import { CompactIndex } from './compact-index.ts'
 import { endUnsent } from './completions.ts'
 import {
   forgetLostHolders,
@@ -44,7 +45,6 @@ import {
   newUnlock,
   noteMaster,
 } from './lock.ts'
-import { LoneIndex } from './lone-index.ts'
 import { LockRegistry } from './registry.ts'
 import { lookUp, sendFollowUps, sendPending } from './requests.ts'
 import { SessionCalls } from './session-calls.ts'
@@ -60,7 +60,7 @@ export class HolderTable {
   readonly #onAnswered: (lock: HeldLock) => void
   readonly registry: LockRegistry
   readonly calls: SessionCalls
-  readonly lone: LoneIndex
+  readonly compact: CompactIndex
   readonly #timeouts = new WaitTimeouts()
   /** Trees whose last lookups found no master, and when to look them up again. */
   readonly #paused = new Map<KnownTree, Instant>()
@@ -75,7 +75,7 @@ export class HolderTable {
     this.#onAnswered = onAnswered
     this.registry = new LockRegistry(engine.limits.knownMastersMax)
     this.calls = new SessionCalls(engine, this.registry, (lock) => this.advance(lock))
-    this.lone = new LoneIndex(this.registry, this.calls)
+    this.compact = new CompactIndex(this.registry, this.calls)
   }
 
   get lockCount(): number {
@@ -106,7 +106,7 @@ export class HolderTable {
         label,
         wantsQueued,
         locks: new BusyMap(),
-        lone: new NumberMap(),
+        compact: new NumberMap(),
       })
   }
 

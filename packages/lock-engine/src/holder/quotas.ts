@@ -10,7 +10,7 @@ interface LockRegistry {
 
 interface CountedSession {
   readonly locks: { readonly size: number }
-  readonly lone: { readonly size: number }
+  readonly compact: { readonly size: number }
   quota?: Quota
 }
 
@@ -86,7 +86,7 @@ export class Quota {
       const open = sessions.get(session)
       const left = leftBehind.get(session) ?? 0
       if (open === undefined && left === 0) this.#sessions.delete(session)
-      count += left + (open === undefined ? 0 : open.locks.size + open.lone.size)
+      count += left + (open === undefined ? 0 : open.locks.size + open.compact.size)
     }
     for (const [orphan, adopter] of this.#adopters) {
       if (!this.#exists(orphan) || !this.#exists(adopter)) this.#adopters.delete(orphan)

@@ -1,8 +1,8 @@
 /** Indexes the locks that this node holds: by number, session, resource tree and owner. */
 import type { NodeId } from '@holdfast/primitives'
 import { BusyMap, NumberMap } from '@holdfast/primitives/internal'
+import type { CompactLock } from '../model/compact-lock.ts'
 import { flag, has } from '../model/flags.ts'
-import type { LoneLock } from '../model/lone-lock.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import type { Route } from '../model/route.ts'
 import { SmallSet } from '../services/small-set.ts'
@@ -15,12 +15,12 @@ export interface SessionLocks {
   /** As in the input `session-opened`. */
   readonly wantsQueued?: boolean
   /**
-   * The session's full (not lone) locks, by its lock numbers. Each number is in one of the two maps. This one
+   * The session's full (not compact) locks, by its lock numbers. Each number is in one of the two maps. This one
    * preserves insertion order, because the deadlock search iterates over it and may stop early.
    */
   readonly locks: BusyMap<number, HeldLock>
-  /** Only `LoneIndex` changes this map, and `loneCount`. */
-  readonly lone: NumberMap<LoneLock>
+  /** Only `CompactIndex` changes this map, and `compactCount`. */
+  readonly compact: NumberMap<CompactLock>
   /**
    * `replaying`: the client is resending its unanswered calls after a failover. `replaced`: the session has
    * migrated away, and gets no more events.
@@ -56,7 +56,7 @@ export class LockRegistry {
   /** How many full locks each session has left behind: its orphans, and after its end the locks that are being freed. */
   readonly leftBehind: Map<number, number> = new Map()
   readonly quotas: Quotas = new Quotas(this)
-  loneCount = 0
+  compactCount = 0
   readonly #byOwner = new Map<string, Set<HeldLock>>()
   readonly #knownMasters: KnownMasters
   #lastNumber = 0
@@ -67,7 +67,7 @@ export class LockRegistry {
 
   /** How many locks the sessions have, in any state. */
   get lockCount(): number {
-    return this.locks.size + this.loneCount
+    return this.locks.size + this.compactCount
   }
 
   /** Returns the first of `count` new numbers. */
@@ -167,14 +167,14 @@ export class LockRegistry {
 
   holds(session: number): boolean {
     const entry = this.sessions.get(session)
-    if (entry === undefined || entry.lone.size > 0) return entry !== undefined
+    if (entry === undefined || entry.compact.size > 0) return entry !== undefined
     for (const { granted } of entry.locks.values()) if (granted !== undefined) return true
     return false
   }
 
   sizeOf(session: number): number {
     const entry = this.sessions.get(session)
-    return entry === undefined ? 0 : entry.locks.size + entry.lone.size
+    return entry === undefined ? 0 : entry.locks.size + entry.compact.size
   }
 
   hasPersistentLocks(session: number): boolean {
@@ -185,7 +185,7 @@ export class LockRegistry {
 
   sessionsWithLocks(): readonly number[] {
     const { sessions, leftBehind } = this
-    const open = [...sessions].filter(([, { locks, lone }]) => locks.size + lone.size > 0)
+    const open = [...sessions].filter(([, { locks, compact }]) => locks.size + compact.size > 0)
     return [...new Set([...leftBehind.keys(), ...open.map(([session]) => session)])]
   }
 

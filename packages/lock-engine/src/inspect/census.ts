@@ -1,10 +1,10 @@
 /** Counts a node's locks for its metrics. Runs as a background job, so that lock calls pay nothing for it. */
 import type { Instant } from '@holdfast/primitives'
-import type { LoneLocks } from '../lone/lone-locks.ts'
+import type { CompactLocks } from '../compact/compact-locks.ts'
 import { LockWalk } from '../master/lock-walk.ts'
 import type { MasterCopy } from '../master/resource.ts'
+import { modeOf } from '../model/compact-lock.ts'
 import type { LockMode } from '../model/lock-mode.ts'
-import { modeOf } from '../model/lone-lock.ts'
 import { isStandby } from '../model/recipe-labels.ts'
 import { spaceOf } from '../model/resource-key.ts'
 import { forEachInSteps, type Job } from '../services/long-work.ts'
@@ -32,15 +32,15 @@ export interface SpaceCensus extends Pick<Census, 'waiters' | 'waitingSince'> {
 
 const spacesMax = 10_000
 
-export function* takeCensus(tables: LockTables & { readonly lone: LoneLocks }): Job<Census> {
-  const { masters, holders, lone } = tables
+export function* takeCensus(tables: LockTables & { readonly compact: CompactLocks }): Job<Census> {
+  const { masters, holders, compact } = tables
   const held = { NL: 0, CR: 0, CW: 0, PR: 0, PW: 0, EX: 0 }
   const census: Census = {
     held,
     waiters: 0,
     waitingSince: Number.POSITIVE_INFINITY,
     mastered: 0,
-    remote: lone.holderHalves.size,
+    remote: compact.holderHalves.size,
     spaces: new Map(),
   }
   const walk = new LockWalk()
@@ -51,9 +51,9 @@ export function* takeCensus(tables: LockTables & { readonly lone: LoneLocks }): 
     })
     yield
   }
-  for (const name of lone.reader.names) {
+  for (const name of compact.reader.names) {
     census.mastered += 1
-    if (lone.reader.isGranted(name)) {
+    if (compact.reader.isGranted(name)) {
       held[modeOf(name)] += 1
       countsOf(census, name.common.space).held += 1
     }

@@ -3,13 +3,13 @@
 import type { HeldLock } from '../holder/lock.ts'
 import type { LockRegistry, SessionLocks } from '../holder/registry.ts'
 import { atOrBelow } from '../holder/subtree.ts'
+import { modeOf } from '../model/compact-lock.ts'
 import { flag, has } from '../model/flags.ts'
 import type { LockMode } from '../model/lock-mode.ts'
-import { modeOf } from '../model/lone-lock.ts'
 import type { LockRange } from '../model/messages.ts'
 import { type ResourceKey, spaceOf } from '../model/resource-key.ts'
 
-/** An uncontended lock in compact form (lone lock) has only the first two fields. */
+/** A compact lock has only the first two fields. */
 export interface LockSummary {
   readonly space: string
   readonly granted: LockMode | undefined
@@ -25,8 +25,8 @@ export function summaryOf(
   session: SessionLocks | undefined,
   lock: number,
 ): LockSummary | undefined {
-  const lone = session?.lone.get(lock)
-  if (lone !== undefined) return { space: lone.common.space, granted: modeOf(lone) }
+  const compact = session?.compact.get(lock)
+  if (compact !== undefined) return { space: compact.common.space, granted: modeOf(compact) }
   const held = session?.locks.get(lock)
   return held && summaryOfHeld(held)
 }
@@ -49,7 +49,7 @@ function summaryOfHeld({ key, granted, range, owner, traits, pending }: HeldLock
 }
 
 export function subtreeOf(entry: SessionLocks | undefined, lock: number): readonly number[] {
-  if (entry?.lone.has(lock) === true) return [lock]
+  if (entry?.compact.has(lock) === true) return [lock]
   const held = entry?.locks.get(lock)
   return held === undefined ? [] : atOrBelow(held).map(({ sessionLock }) => sessionLock)
 }

@@ -1,14 +1,20 @@
 /** Reports on one node's tables for operators and tests: counts, lock lists, and a text dump. */
 import type { Instant, NodeId } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
+import type { CompactLocks } from '../compact/compact-locks.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import type { SessionLocks } from '../holder/registry.ts'
-import type { LoneLocks } from '../lone/lone-locks.ts'
 import type { MasterCopy } from '../master/resource.ts'
+import {
+  type CompactLock,
+  keyOfCompact,
+  mark,
+  modeOf,
+  tokenOfCompact,
+} from '../model/compact-lock.ts'
 import { commonMode } from '../model/conversion.ts'
 import { has } from '../model/flags.ts'
 import type { LockMode } from '../model/lock-mode.ts'
-import { keyOfLone, type LoneLock, mark, modeOf, tokenOfLone } from '../model/lone-lock.ts'
 import type { LockRange, ResourceName } from '../model/messages.ts'
 import { intersection } from '../model/range.ts'
 import { nameOf, showKey } from '../model/resource-key.ts'
@@ -19,7 +25,7 @@ import { conversionInFlight } from '../takeover/lock-records.ts'
 import type { LockTables } from '../takeover/lock-tables.ts'
 
 interface AllLocks extends LockTables {
-  readonly lone: LoneLocks
+  readonly compact: CompactLocks
   readonly locks: MasteredLocks
 }
 
@@ -66,7 +72,7 @@ export interface SessionCounts {
 export function countsOf(session: SessionLocks | undefined): SessionCounts {
   const waiting = session?.tally?.waiting ?? 0
   return {
-    held: session === undefined ? 0 : session.lone.size + session.locks.size - waiting,
+    held: session === undefined ? 0 : session.compact.size + session.locks.size - waiting,
     waiting,
   }
 }
@@ -75,8 +81,8 @@ export function resourceOf(
   session: SessionLocks | undefined,
   lock: number,
 ): ResourceName | undefined {
-  const lone = session?.lone.get(lock)
-  const key = lone === undefined ? session?.locks.get(lock)?.key : keyOfLone(lone)
+  const compact = session?.compact.get(lock)
+  const key = compact === undefined ? session?.locks.get(lock)?.key : keyOfCompact(compact)
   return key === undefined ? undefined : nameOf(key)
 }
 
@@ -113,7 +119,7 @@ function reportOf(copy: MasterCopy): EngineLockReport {
   }
 }
 
-export function heldReports({ holders, lone }: AllLocks): readonly HeldReport[] {
+export function heldReports({ holders, compact }: AllLocks): readonly HeldReport[] {
   const full = [...holders.locks].map((lock): HeldReport => {
     const { key, session, sessionLock, pending, token, unlock, owner, survival } = lock
     // Nobody relies on a lock whose session has ended or been replaced.
@@ -124,14 +130,14 @@ export function heldReports({ holders, lone }: AllLocks): readonly HeldReport[] 
     const facts = { ...relied, wanted: pending?.mode, token, owner, ...marks }
     return defined<HeldReport>({ resource: nameOf(key), session, lock: sessionLock, ...facts })
   })
-  return [...full, ...lone.reader.locks().map(heldLone)]
+  return [...full, ...compact.reader.locks().map(heldCompact)]
 }
 
-function heldLone(lone: LoneLock): HeldReport {
-  const { name, common, session, lock } = lone
+function heldCompact(compact: CompactLock): HeldReport {
+  const { name, common, session, lock } = compact
   const facts = {
-    granted: has(lone.terms, mark.claimed) ? undefined : modeOf(lone),
-    token: tokenOfLone(lone),
+    granted: has(compact.terms, mark.claimed) ? undefined : modeOf(compact),
+    token: tokenOfCompact(compact),
   }
   const resource = { space: common.space, name }
   return defined<HeldReport>({ resource, session, lock, ...facts, orphan: false, unlocking: false })
@@ -149,10 +155,12 @@ function reliableGrant(lock: HeldLock): Pick<HeldReport, 'granted' | 'range'> {
 }
 
 /** A text dump of the tables, one resource per line, for transcripts and failure reports. */
-export function describeTables({ masters, holders, directory, lone }: AllLocks): string {
+export function describeTables({ masters, holders, directory, compact }: AllLocks): string {
   const lines = [`${holders.lockCount} locks held, ${directory.entries.size} names indexed`]
-  for (const lock of lone.reader.locks()) {
-    lines.push(`${showKey(keyOfLone(lock))} lone: ${lock.session}.${lock.lock} ${modeOf(lock)}`)
+  for (const lock of compact.reader.locks()) {
+    lines.push(
+      `${showKey(keyOfCompact(lock))} compact: ${lock.session}.${lock.lock} ${modeOf(lock)}`,
+    )
   }
   for (const resource of masters.trees.resources) {
     const copies = [...resource.copies()].map(

@@ -82,7 +82,7 @@ export const verdict = {
   ordinary: 0,
   /** The master is lost, and the holder takes the name over in this view. */
   appointed: 1,
-  /** The sender has given its lone lock the new route. The detail is its `takenOver`. */
+  /** The sender has given its compact lock the new route. The detail is its `takenOver`. */
   rebound: 2,
   /** The detail is the master. */
   elsewhere: 3,

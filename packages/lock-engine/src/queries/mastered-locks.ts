@@ -1,4 +1,4 @@
-import type { LoneReader } from '../lone/lone-reader.ts'
+import type { CompactReader } from '../compact/compact-reader.ts'
 import { blockersOfRequest } from '../master/blockers.ts'
 import { fewLocks, LockWalk } from '../master/lock-walk.ts'
 import type { MasterTable } from '../master/master-table.ts'
@@ -8,22 +8,22 @@ import { hasInName, nameOf, type ResourceKey } from '../model/resource-key.ts'
 import type { QueryFilter } from '../protocol/query-messages.ts'
 import { abridge, isSample } from './abridge.ts'
 
-/** Iterates over all locks that this node masters, in full or in compact (lone) form. */
+/** Iterates over all locks that this node masters, in full or in compact form. */
 export class MasteredLocks {
   /** The table that has the details of a lock. */
   readonly masters: MasterTable
-  readonly #lone: LoneReader
+  readonly #compact: CompactReader
 
-  constructor(masters: MasterTable, lone: LoneReader) {
+  constructor(masters: MasterTable, compact: CompactReader) {
     this.masters = masters
-    this.#lone = lone
+    this.#compact = compact
   }
 
   /** The lock as it is now. `undefined` when the lock has gone since it was found. */
   findAgain(copy: MasterCopy): MasterCopy | undefined {
     if (isSample(copy)) return copy
     const { placed, resource } = copy
-    return placed && this.masters.trees.isCurrent(resource) ? copy : this.#lone.findAgain(copy)
+    return placed && this.masters.trees.isCurrent(resource) ? copy : this.#compact.findAgain(copy)
   }
 
   /**
@@ -48,14 +48,14 @@ export class MasteredLocks {
     const { key, below, inTheWayOf } = filter
     const { trees } = this.masters
     if (key !== undefined && inTheWayOf !== undefined) {
-      const resource = trees.get(key) ?? this.#lone.copyAt(key)?.resource
+      const resource = trees.get(key) ?? this.#compact.copyAt(key)?.resource
       if (resource !== undefined) yield* blockersOfRequest(resource, inTheWayOf)
       return
     }
     if (key !== undefined) {
       const resource = trees.get(key)
       if (resource !== undefined) yield* this.#copiesOn(resource, filter, walk)
-      yield this.#lone.copyAt(key)
+      yield this.#compact.copyAt(key)
       if (below === true) yield* this.#copiesBelow(key, filter, walk)
       return
     }
@@ -64,19 +64,19 @@ export class MasteredLocks {
   }
 
   *#findAll(filter: QueryFilter, walk: LockWalk): Generator<MasterCopy | undefined, void> {
-    // An unfolded lone lock gets a new copy. So leave out copies that are newer than this search.
+    // An unfolded compact lock gets a new copy. So leave out copies that are newer than this search.
     const newest = this.masters.trees.newestSerial
-    const halves = this.#lone.findHalves(filter)
+    const halves = this.#compact.findHalves(filter)
     for (const resource of this.masters.trees.resources) {
       yield undefined
       for (const copy of this.#copiesOn(resource, filter, walk))
         yield copy !== undefined && copy.serial <= newest ? copy : undefined
     }
-    yield* this.#lone.find(filter, newest)
+    yield* this.#compact.find(filter, newest)
     yield* halves
   }
 
-  /** All locks of the resources on which a call waits. No call waits for a lone lock. */
+  /** All locks of the resources on which a call waits. No call waits for a compact lock. */
   *findContended(): Generator<MasterCopy | undefined, void> {
     for (const resource of this.masters.trees.resources) {
       if (resource.waiting.size + resource.converting.size === 0) yield undefined
@@ -85,12 +85,12 @@ export class MasteredLocks {
   }
 
   /**
-   * Reads lone locks first, because one may be unfolded meanwhile. Does not snapshot them, so an abandoned
+   * Reads compact locks first, because one may be unfolded meanwhile. Does not snapshot them, so an abandoned
    * scan costs little.
    */
   *#findChosen(filter: QueryFilter, walk: LockWalk): Generator<MasterCopy | undefined, void> {
     const seen = new Set<string>()
-    for (const copy of filter.contended === true ? [] : this.#lone.search(filter.search ?? '')) {
+    for (const copy of filter.contended === true ? [] : this.#compact.search(filter.search ?? '')) {
       if (copy !== undefined) seen.add(idOf(copy))
       yield copy
     }

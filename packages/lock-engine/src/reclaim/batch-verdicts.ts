@@ -6,8 +6,8 @@
  * enters that at once. So each later reclaim or request for the name meets the first claim at that holder.
  */
 import type { NodeId } from '@holdfast/primitives'
-import { isMasterHalf, type MasterHalf } from '../lone/master-halves.ts'
-import { type LoneLock, modeOf } from '../model/lone-lock.ts'
+import { isMasterHalf, type MasterHalf } from '../compact/master-halves.ts'
+import { type CompactLock, modeOf } from '../model/compact-lock.ts'
 import { nameOf, type ResourceKey, rootOf } from '../model/resource-key.ts'
 import { type ReclaimBatch, type ReclaimVerdicts, verdict } from '../protocol/route-messages.ts'
 import type { ReclaimTables } from './tables.ts'
@@ -23,7 +23,7 @@ export function verdictsFor(
   holder: NodeId,
   batch: ReclaimBatch,
 ): ReclaimVerdicts {
-  const { masters, lone, directory } = tables
+  const { masters, compact, directory } = tables
   const { lock, session, keys } = batch
   const route = masters.copies.routes.of(holder, session)
   // The session may have ended or migrated again while its batch waited.
@@ -32,10 +32,10 @@ export function verdictsFor(
   const answers = keys.map((key, at): Answer => {
     if (to === undefined || rootOf(key) !== key) return ordinary
     const { space, name } = nameOf(key)
-    const known = lone.names.get(space, name)
+    const known = compact.names.get(space, name)
     if (known === undefined) return locate(tables, holder, key)
     if (!isClaimed(known, batch, at)) return ordinary
-    lone.masterHalves.bind(known, to, lock + at)
+    compact.masterHalves.bind(known, to, lock + at)
     return [verdict.rebound, known.common.takenOver]
   })
   const [verdicts, details] = [answers.map((one) => one[0]), answers.map((one) => one[1])]
@@ -43,11 +43,13 @@ export function verdictsFor(
 }
 
 /** True if this is the very lock that the batch names. As in an open tree, a claim gains nothing else. */
-function isClaimed(lone: LoneLock, batch: ReclaimBatch, at: number): lone is MasterHalf {
-  if (!isMasterHalf(lone) || lone.group.state === 'freed') return false
-  const { route } = lone.group
+function isClaimed(compact: CompactLock, batch: ReclaimBatch, at: number): compact is MasterHalf {
+  if (!isMasterHalf(compact) || compact.group.state === 'freed') return false
+  const { route } = compact.group
   const isOfSession = route?.id === batch.route.id && route.number <= batch.route.number
-  return isOfSession && lone.lock === batch.sessionLocks[at] && modeOf(lone) === batch.modes[at]
+  return (
+    isOfSession && compact.lock === batch.sessionLocks[at] && modeOf(compact) === batch.modes[at]
+  )
 }
 
 function locate(tables: ReclaimTables, holder: NodeId, key: ResourceKey): Answer {

@@ -32,7 +32,7 @@ import type { Reclaim, ReclaimAnswer, ReclaimVerdicts } from '../protocol/route-
 import type { Job } from '../services/long-work.ts'
 import { lockRecord } from '../takeover/lock-records.ts'
 import { visitsPerClaim } from './batch-verdicts.ts'
-import { LoneClaims, visitsPerRecord } from './lone-claims.ts'
+import { CompactClaims, visitsPerRecord } from './compact-claims.ts'
 import { overlaps } from './overlap.ts'
 import { claimOf } from './plain-entry.ts'
 import type { ReclaimTables } from './tables.ts'
@@ -42,7 +42,7 @@ type Redirect = Pick<Reclaim, 'takenOver' | 'isRefuted' | 'counter'>
 
 /** The reclaims of one session, from its first entry until its last answer. */
 interface Move {
-  readonly claims: LoneClaims
+  readonly claims: CompactClaims
   /** The full records that were sent in this view, and have no answer. */
   readonly unanswered: Set<HeldLock>
   /** The full records yet to be sent in this view. Unknown while there are claims, because each may become one. */
@@ -62,7 +62,7 @@ export class HolderReclaims {
   }
 
   begin(session: number): void {
-    const claims = new LoneClaims(this.#tables, session)
+    const claims = new CompactClaims(this.#tables, session)
     this.#moves.set(session, { claims, unanswered: new Set(), unsent: undefined })
   }
 
@@ -87,7 +87,7 @@ export class HolderReclaims {
     const locks = this.#replaying(session)
     if (locks === undefined) return
     // The client may have announced fewer, and memory may have become short since.
-    const size = locks.locks.size + locks.lone.size + entries.length
+    const size = locks.locks.size + locks.compact.size + entries.length
     if (entries.length > 0 && !this.hasRoom(size, entries.length)) {
       this.#fail(session, `the node has no memory for ${size} locks of one session: hold fewer`)
       return
@@ -131,17 +131,17 @@ export class HolderReclaims {
 
   /** Notes a plain lock in compact form. Returns false for any other entry. */
   #claim(session: number, locks: SessionLocks, entry: LedgerEntry): boolean {
-    const isNew = !locks.lone.has(entry.lock) && !locks.locks.has(entry.lock)
+    const isNew = !locks.compact.has(entry.lock) && !locks.locks.has(entry.lock)
     const claim = isNew ? claimOf(this.#tables, session, entry) : undefined
     if (claim === undefined) return false
-    this.#tables.lone.holderHalves.addClaim(locks, claim)
+    this.#tables.compact.holderHalves.addClaim(locks, claim)
     this.#moves.get(session)?.claims.add(claim)
     return true
   }
 
   /** Creates the holder's record of a granted lock. Returns an error message if the entry is invalid. */
   #hold(session: number, locks: SessionLocks, entry: LedgerEntry): HeldLock | string {
-    const { holders, lone, now } = this.#tables
+    const { holders, compact, now } = this.#tables
     const {
       token,
       heldMs = 0,
@@ -152,7 +152,7 @@ export class HolderReclaims {
       ...params
     } = entry
     const call = { ...params, kind: 'request', call: 0, noQueue: false, useValue: false } as const
-    if (entry.parent !== undefined) lone.unfoldOne(session, entry.parent)
+    if (entry.parent !== undefined) compact.unfoldOne(session, entry.parent)
     const parent = entry.parent === undefined ? undefined : locks.locks.get(entry.parent)
     const key =
       parent === undefined ? keyOfPath(entry.resource) : keyBelow(parent.key, entry.resource.name)
@@ -161,7 +161,7 @@ export class HolderReclaims {
       entryError(entry, locks, key) ??
       newLockError({ call, parent, attributes: widestAttributes }, false)
     if (error !== undefined) return error
-    lone.unfoldKey(rootOf(key))
+    compact.unfoldKey(rootOf(key))
     const [number, tree] = [holders.registry.nextNumber(), holders.registry.treeFor(rootOf(key))]
     const lock = newLock({ call, session, number, key, tree, parent, attributes })
     lock.granted = entry.mode
@@ -334,10 +334,10 @@ export class HolderReclaims {
 /** The checks on a ledger entry that request validation does not cover. */
 function entryError(
   { lock, value, noted, token = 0n }: LedgerEntry,
-  { locks, lone }: SessionLocks,
+  { locks, compact }: SessionLocks,
   key: ResourceKey,
 ): string | undefined {
-  if (locks.has(lock) || lone.has(lock)) return 'the session has that number already'
+  if (locks.has(lock) || compact.has(lock)) return 'the session has that number already'
   const sequence = Math.max(value?.sequence ?? 0, noted?.sequence ?? 0)
   const isTooLarge = sequence > ledgerNumberMax || (value?.bytes.length ?? 0) > valueBytesMax
   return isTooLarge || !isToken(token) || !isKey(key)

@@ -72,12 +72,12 @@ export class MasterReclaims {
   }
 
   #answerOne(from: NodeId, reclaim: Reclaim): void {
-    const { masters, lone } = this.#tables
+    const { masters, compact } = this.#tables
     const { key, lock, route, session } = reclaim.record
     // The session ended or migrated again while its reclaim waited.
     if (route !== undefined && masters.copies.routes.of(from, session)?.isOutdated !== false) return
     const root = rootOf(key)
-    lone.unfoldKey(root)
+    compact.unfoldKey(root)
     const found = masters.trees.treeOf(root) ?? this.#find(root, reclaim)
     if ('kind' in found) this.#tables.send(from, found)
     else if (found.state === 'retiring') this.#tables.send(from, { kind: 'reclaim-gone', lock })

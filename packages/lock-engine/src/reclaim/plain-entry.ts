@@ -1,8 +1,8 @@
-/** Recognizes the ledger entries that a lone lock can stand for. */
+/** Recognizes the ledger entries that a compact lock can stand for. */
 import { isToken } from '@holdfast/primitives/internal'
+import { type CompactLock, mark, packModeAndFlags } from '../model/compact-lock.ts'
 import { partsOf } from '../model/fencing-tokens.ts'
 import { canWrite, lockModes } from '../model/lock-mode.ts'
-import { type LoneLock, mark, packModeAndFlags } from '../model/lone-lock.ts'
 import { isPlainLabel } from '../model/plain-calls.ts'
 import { keyOf, nameError } from '../model/resource-key.ts'
 import { type LedgerEntry, ledgerNumberMax } from '../model/route.ts'
@@ -24,13 +24,13 @@ export function claimOf(
   tables: ReclaimTables,
   session: number,
   entry: LedgerEntry,
-): LoneLock | undefined {
+): CompactLock | undefined {
   const { lock, resource, mode, notify, alone, token = 0n, heldMs = 0, label } = entry
-  if (!tables.lone.isOn || !isPlain(entry)) return undefined
+  if (!tables.compact.isOn || !isPlain(entry)) return undefined
   if (tables.attributesOf(keyOf(resource)).mastering === 'hash') return undefined
   const { space, name } = resource
   const { era, counter } = partsOf(token)
-  const common = tables.lone.names.share({ space, era, takenOver: 0, entryAt: 0, label })
+  const common = tables.compact.names.share({ space, era, takenOver: 0, entryAt: 0, label })
   const terms = packModeAndFlags(mode, notify, alone === true) | mark.claimed
   const since = Math.floor(tables.now - Math.min(heldMs, ledgerNumberMax))
   return { name, common, session, lock, terms, counter, since }

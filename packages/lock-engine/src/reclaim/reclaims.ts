@@ -8,13 +8,13 @@
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import type { HeldLock } from '../holder/lock.ts'
+import { type CompactLock, reportedNumberOf, unmastered } from '../model/compact-lock.ts'
 import { flag, has } from '../model/flags.ts'
-import { type LoneLock, reportedNumberOf, unmastered } from '../model/lone-lock.ts'
 import type { Route } from '../model/route.ts'
 import type { RouteMessage } from '../protocol/route-messages.ts'
 import type { Job } from '../services/long-work.ts'
+import { visitsPerRecord } from './compact-claims.ts'
 import { HolderReclaims } from './holder-reclaims.ts'
-import { visitsPerRecord } from './lone-claims.ts'
 import { MasterReclaims } from './master-reclaims.ts'
 import { sweep } from './sweep.ts'
 import type { ReclaimTables } from './tables.ts'
@@ -63,25 +63,25 @@ export class Reclaims {
     this.holder.stop(session)
     if (entry !== undefined) entry.phase = 'replaced'
     const found = { mayLeaveOrphan: false }
-    while (entry !== undefined && entry.lone.size + entry.locks.size > 0) {
-      for (const lock of entry.lone.scan()) yield this.#forgetLone(entry.lone.get(lock))
+    while (entry !== undefined && entry.compact.size + entry.locks.size > 0) {
+      for (const lock of entry.compact.scan()) yield this.#forgetCompact(entry.compact.get(lock))
       for (const lock of entry.locks.values()) yield* this.#forgetSubtree(lock, found)
     }
     this.#tables.emit({ kind: 'route', session, step: 'forgotten', ...found })
   }
 
   /** Of a lock that this node masters, the master's half stays. */
-  #forgetLone(lock: LoneLock | undefined): void {
+  #forgetCompact(lock: CompactLock | undefined): void {
     if (lock === undefined) return
-    const { holders, masters, lone, view } = this.#tables
+    const { holders, masters, compact, view } = this.#tables
     const { session } = lock
     const route = masters.copies.routes.of(view.self, session)
-    if (has(lock.terms, unmastered)) lone.holderHalves.drop(lock)
-    else if (route === undefined) lone.unfold(lock)
+    if (has(lock.terms, unmastered)) compact.holderHalves.drop(lock)
+    else if (route === undefined) compact.unfold(lock)
     else {
-      holders.lone.remove(session, lock.lock)
+      holders.compact.remove(session, lock.lock)
       const number = reportedNumberOf(lock) ?? holders.registry.nextNumber()
-      lone.masterHalves.bind(lock, { key: route, holder: view.self, session, route }, number)
+      compact.masterHalves.bind(lock, { key: route, holder: view.self, session, route }, number)
     }
   }
 
@@ -126,7 +126,7 @@ export class Reclaims {
     if (message.kind === 'route') masters.copies.routes.learn(from, message.session, message.route)
     else if (message.kind === 'route-end') this.#onEnd(from, message.session, message.sweeps)
     else if (message.kind === 'lone-taken')
-      this.#tables.takeover.lone.batches.onTaken(from, message.takenOver)
+      this.#tables.takeover.compact.batches.onTaken(from, message.takenOver)
     else if (epoch !== view.epoch) return
     else if (message.kind === 'reclaim' || message.kind === 'reclaim-batch')
       this.master.onReclaim(from, message)

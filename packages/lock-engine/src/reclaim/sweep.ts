@@ -19,8 +19,8 @@ import type { Job } from '../services/long-work.ts'
 import type { ReclaimTables } from './tables.ts'
 
 export function sweep(tables: ReclaimTables, route: KnownRoute<MasterCopy>): void {
-  const halves = tables.lone.masterHalves.groups.get(route)
-  if (halves !== undefined) tables.lone.freeGroup(halves)
+  const halves = tables.compact.masterHalves.groups.get(route)
+  if (halves !== undefined) tables.compact.freeGroup(halves)
   tables.begin(sweepCopies(tables, route))
 }
 

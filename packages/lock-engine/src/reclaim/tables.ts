@@ -1,10 +1,10 @@
 /** What the reclaim code needs from the engine, and the progress events that it emits. */
-import type { LoneLocks } from '../lone/lone-locks.ts'
+import type { CompactLocks } from '../compact/compact-locks.ts'
 import type { MasterServices } from '../master/master-services.ts'
+import type { CompactTakeover } from '../takeover/compact-takeover.ts'
 import type { CurrentTakeovers } from '../takeover/current-takeovers.ts'
 import type { InheritedOrphans } from '../takeover/inherited-orphans.ts'
 import type { LockTables } from '../takeover/lock-tables.ts'
-import type { LoneTakeover } from '../takeover/lone-takeover.ts'
 import type { MasterTakeover } from '../takeover/master-takeover.ts'
 
 /** A progress event of a session failover, which the node waits for. */
@@ -24,11 +24,11 @@ export type RouteStep = {
 
 /** The tables that a session failover modifies. */
 export interface ReclaimTables extends LockTables, MasterServices {
-  readonly lone: LoneLocks
+  readonly compact: CompactLocks
   readonly takeover: {
     readonly current: CurrentTakeovers
     readonly master: MasterTakeover
-    readonly lone: LoneTakeover
+    readonly compact: CompactTakeover
     readonly orphans: InheritedOrphans
   }
   /** Runs a long job in chunks, starting in the next turn. */

@@ -1,9 +1,10 @@
 /** Checks whether a session may leave a lockspace, and frees its locks there. */
+
+import type { CompactLocks } from '../compact/compact-locks.ts'
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { SessionLocks } from '../holder/registry.ts'
-import type { LoneLocks } from '../lone/lone-locks.ts'
+import { modeOf } from '../model/compact-lock.ts'
 import { leaveError } from '../model/leave-error.ts'
-import { modeOf } from '../model/lone-lock.ts'
 import { nameOf } from '../model/resource-key.ts'
 import type { Job } from '../services/long-work.ts'
 import type { Services } from '../services/services.ts'
@@ -12,7 +13,7 @@ import type { LeaveCall } from './space.ts'
 /** The tables that have the locks of sessions. */
 export interface SessionTables extends Services {
   readonly holders: HolderTable
-  readonly lone: LoneLocks
+  readonly compact: CompactLocks
 }
 
 interface SpaceLock {
@@ -58,10 +59,13 @@ export function* discardLocks(
 }
 
 /** Skips locks that are being unlocked. Yields `undefined` for each lock that does not match. */
-function* locksIn({ locks, lone }: SessionLocks, space: string): Iterable<SpaceLock | undefined> {
-  // Snapshot both lists together, because a lock may switch between lone and full form.
+function* locksIn(
+  { locks, compact }: SessionLocks,
+  space: string,
+): Iterable<SpaceLock | undefined> {
+  // Snapshot both lists together, because a lock may switch between compact and full form.
   const full = [...locks.values()]
-  for (const { common, lock } of lone.each()) {
+  for (const { common, lock } of compact.each()) {
     yield common.space === space ? { lock, level: 0 } : undefined
   }
   for (const { sessionLock: lock, key, unlock, pending } of full) {
@@ -72,20 +76,20 @@ function* locksIn({ locks, lone }: SessionLocks, space: string): Iterable<SpaceL
 }
 
 /** True when the lock is granted in more than NL. */
-function isUsed({ locks, lone }: SessionLocks, lock: number): boolean {
-  const found = lone.get(lock)
+function isUsed({ locks, compact }: SessionLocks, lock: number): boolean {
+  const found = compact.get(lock)
   const mode = found === undefined ? locks.get(lock)?.granted : modeOf(found)
   return mode !== undefined && mode !== 'NL'
 }
 
 /** Frees locks as the end of their session would, but a persistent lock leaves no orphan. */
 function* discard(tables: SessionTables, session: number, numbers: readonly number[] = []): Job {
-  const { holders, lone } = tables
+  const { holders, compact } = tables
   for (const lock of numbers) {
     // The locks of a session that has migrated belong to its new node.
     if (holders.getsEvents(session)) {
-      const isFreed = lone.free(session, lock)
-      lone.unfoldOne(session, lock)
+      const isFreed = compact.free(session, lock)
+      compact.unfoldOne(session, lock)
       const held = holders.registry.lockOf(session, lock)
       // The session gets `lost` before the completion of a pending call.
       if (held !== undefined || isFreed) tables.event(session, { kind: 'lost', lock })

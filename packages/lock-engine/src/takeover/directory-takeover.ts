@@ -7,8 +7,8 @@
  * already has (D3, D4).
  */
 import type { Epoch } from '@holdfast/primitives'
+import type { CompactLocks } from '../compact/compact-locks.ts'
 import type { Directory, Entry, WaitingLookup } from '../directory/directory.ts'
-import type { LoneLocks } from '../lone/lone-locks.ts'
 import { candidatesOf } from '../model/rendezvous.ts'
 import { type ResourceKey, rootOf } from '../model/resource-key.ts'
 import type { Mastery } from '../model/view.ts'
@@ -23,13 +23,13 @@ const unopenedViewsMax = 16
 export class DirectoryTakeover {
   readonly #engine: Services & ClusterView
   readonly #table: Directory
-  readonly #lone: LoneLocks
+  readonly #compact: CompactLocks
   #change: ViewChange | undefined
   /** Updates the entries of an older view; `undefined` when all are up to date. */
   #updating: Generator<Transfer | undefined, void> | undefined
 
-  constructor(engine: Services & ClusterView, table: Directory, lone: LoneLocks) {
-    this.#lone = lone
+  constructor(engine: Services & ClusterView, table: Directory, compact: CompactLocks) {
+    this.#compact = compact
     this.#engine = engine
     this.#table = table
   }
@@ -58,9 +58,9 @@ export class DirectoryTakeover {
     for (const waiting of this.#table.takeWaiting()) this.#lookUpAgain(waiting)
   }
 
-  /** The name may have become a lone lock while the lookup waited, and a lone lock has no entry (D1). */
+  /** The name may have become a compact lock while the lookup waited, and a compact lock has no entry (D1). */
   #lookUpAgain({ from, lookup }: WaitingLookup): void {
-    this.#lone.unfoldKey(rootOf(lookup.key))
+    this.#compact.unfoldKey(rootOf(lookup.key))
     this.#table.onLookup(from, lookup)
   }
 

@@ -26,7 +26,7 @@ export function checkHeld(processes: readonly Process[]): void {
 export function checkMasters(processes: readonly Process[]): void {
   const masters = new Map<string, number>()
   for (const { id, engine, view } of processes) {
-    for (const [, key] of engine.describe().matchAll(/^(\S+) (?:open|closed|lone):/gm)) {
+    for (const [, key] of engine.describe().matchAll(/^(\S+) (?:open|closed|compact):/gm)) {
       const name = `${key} in view ${view?.epoch}`
       if (masters.has(name)) throw new Error(`${name} has two masters: ${masters.get(name)}, ${id}`)
       masters.set(name, id)

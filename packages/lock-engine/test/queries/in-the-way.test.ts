@@ -36,7 +36,7 @@ test('a queued call is in the way of a request that keeps the order', () => {
   expect(inTheWayOf({ mode: 'EX', range: range(50, 50) })).toEqual(['holder', 'waiter'])
 })
 
-test('a lone lock is in the way of a mode that conflicts with it', () => {
+test('a compact lock is in the way of a mode that conflicts with it', () => {
   const { world, a, inTheWayOf } = start()
   world.hold(a, name, 'PR')
   expect(inTheWayOf({ mode: 'EX' })).toHaveLength(1)

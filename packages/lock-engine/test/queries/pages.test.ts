@@ -355,7 +355,7 @@ describe('a change of view', () => {
   })
 })
 
-test('a lone lock that had no room in a page comes in the next one, also when it is unfolded meanwhile', () => {
+test('a compact lock that had no room in a page comes in the next one, also when it is unfolded meanwhile', () => {
   const world = new World()
   const session = world.session(1)
   const names = Array.from({ length: 400 }, (_, at) => `${at}`.padEnd(250, 'x'))

@@ -130,7 +130,7 @@ export const failoverPlants: readonly Bug[] = [
   {
     name: 'replaced-route-keeps-records',
     file: 'packages/lock-engine/src/reclaim/reclaims.ts',
-    find: 'while (entry !== undefined && entry.lone.size + entry.locks.size > 0) {',
+    find: 'while (entry !== undefined && entry.compact.size + entry.locks.size > 0) {',
     replace: 'while (false) {',
     note: 'the last node could report a lock that the client has given back since',
     schedule: 'broken-failovers',

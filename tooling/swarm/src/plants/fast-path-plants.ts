@@ -24,9 +24,9 @@ export const fastPathPlants: readonly Bug[] = [
   {
     name: 'unlock-forgets-the-counter',
     seed: 65,
-    file: 'packages/lock-engine/src/lone/idle-names.ts',
-    find: 'if (hasManyIdle && isIndexedHere) this.#retire(lone)',
-    replace: 'if (hasManyIdle && isIndexedHere) this.#own.names.remove(lone)',
+    file: 'packages/lock-engine/src/compact/idle-names.ts',
+    find: 'if (hasManyIdle && isIndexedHere) this.#retire(compact)',
+    replace: 'if (hasManyIdle && isIndexedHere) this.#own.names.remove(compact)',
     note: 'L3: a name that is retired at its unlock repeats its fencing tokens',
   },
 ]

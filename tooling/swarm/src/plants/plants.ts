@@ -10,7 +10,7 @@ import { freeingPlants } from './freeing-plants.ts'
 import { libraryPlants } from './library-plants.ts'
 import { linkPlants } from './link-plants.ts'
 import { lockPlants } from './lock-plants.ts'
-import { loneMovePlants } from './lone-move-plants.ts'
+import { compactMovePlants } from './compact-move-plants.ts'
 import { membershipPlants } from './membership-plants.ts'
 import type { Bug, Plant } from './plant.ts'
 import { recoveryPlants } from './recovery-plants.ts'
@@ -59,7 +59,7 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   deadlock: deadlockPlants,
   client: [...clientPlants, ...restartPlants],
   clocks: clockPlants,
-  failover: [...failoverPlants, ...freeingPlants, ...loneMovePlants],
+  failover: [...failoverPlants, ...freeingPlants, ...compactMovePlants],
   timeout: timeoutPlants,
   library: libraryPlants,
   links: linkPlants,

@@ -35,7 +35,7 @@ import {
 } from './failover/failovers.ts'
 import { lateRequests } from './failover/late-requests.ts'
 import { linkNodeFails } from './failover/link-node-fails.ts'
-import { loneMoves } from './failover/lone-moves.ts'
+import { compactMoves } from './failover/compact-moves.ts'
 import { lyingClient } from './failover/lying-client.ts'
 import { manyMembers } from './failover/many-members.ts'
 import { patientShutdown } from './failover/patient-shutdown.ts'
@@ -223,7 +223,7 @@ export const schedules: readonly Schedule[] = [
   clientsCloseInFailovers,
   failoverNeverEnds,
   busyRecovery,
-  ...loneMoves,
+  ...compactMoves,
   sideRenewals,
   patientShutdown,
   ...timeoutBounds,

@@ -13,7 +13,7 @@ export const layouts: Readonly<Record<string, Layers>> = {
     ['services'],
     ['master', 'holder'],
     ['directory', 'remastering'],
-    ['lone'],
+    ['compact'],
     ['deadlock', 'queries', 'spaces', 'takeover'],
     ['reclaim'],
     ['inspect'],

@@ -9,9 +9,9 @@
 import { type Check, hasShape, isListOf } from '@holdfast/primitives/internal'
 import { stayingAsOrphans } from '../../holder/subtree.ts'
 import { isOrphan } from '../../master/survival.ts'
+import { valueOfCompact } from '../../model/compact-lock.ts'
 import { internalSession } from '../../model/lock-id.ts'
 import { canWriteValue } from '../../model/lock-mode.ts'
-import { valueOfLone } from '../../model/lone-lock.ts'
 import { keyOfPath, nameOf } from '../../model/resource-key.ts'
 import { invalidated } from '../../model/value-block.ts'
 import { isWriterName } from '../../protocol/transfer.ts'
@@ -40,7 +40,7 @@ export const isSavedValue: Check<SavedValue> = hasShape<SavedValue>(
  * become orphans.
  */
 export function saveValues(
-  { masters, holders, lone }: Tables,
+  { masters, holders, compact }: Tables,
   sessions: ReadonlySet<number>,
 ): { readonly values: readonly SavedValue[]; readonly hasAllValues: boolean } {
   const saved: SavedValue[] = []
@@ -72,8 +72,10 @@ export function saveValues(
       writers,
     })
   }
-  // The value of a rebuilt lone lock is lost, and must not come back as one that nobody has written.
-  const hasAllValues = ![...lone.names].some((one) => one.session !== 0 && !valueOfLone(one).valid)
+  // The value of a rebuilt compact lock is lost, and must not come back as one that nobody has written.
+  const hasAllValues = ![...compact.names].some(
+    (one) => one.session !== 0 && !valueOfCompact(one).valid,
+  )
   return { values: saved, hasAllValues }
 }
 

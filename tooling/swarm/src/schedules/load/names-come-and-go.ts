@@ -26,7 +26,7 @@ export const namesComeAndGo: Schedule = {
         holdMs: 100,
         locksMax: 2,
         modes: ['CW', 'PW', 'EX'],
-        // With the value block, few of these are uncontended locks in compact form (lone locks). So their
+        // With the value block, few of these are compact locks. So their
         // masters announce the deletion of a name and wait for the response.
         useValueShare: 80,
         ownerShare: 0,

@@ -81,7 +81,7 @@ function openClient(stage: Stage, node: WorldNode): BusyClient {
   const { world, random, promiseMs } = stage
   const [space = 'a'] = world.options.workload.spaces
   const full = { mode: 'EX', noQueue: false, useValue: true, notify: false } as const
-  // Lone locks join a table that the transfers are still reading.
+  // Compact locks join a table that the transfers are still reading.
   const load = world.options.seed % 2 === 0 ? full : { ...full, useValue: false, alone: true }
   let [last, granted] = [0, 0]
   const connection = world.connect(node, 'busy', random, {

@@ -1,5 +1,5 @@
 /**
- * Two clusters that get the same steps. In one of them locks may be lone, in the other one they never are. The
+ * Two clusters that get the same steps. In one of them locks may be compact, in the other one they never are. The
  * events, the locks and the answers of queries must be the same. Only the numbers in tokens may differ.
  */
 import { createRandom } from '@holdfast/primitives'
@@ -20,8 +20,8 @@ export interface LifeOptions {
 export interface Life {
   readonly fault: string | undefined
   readonly steps: readonly string[]
-  /** The sum of the lone locks after each step. */
-  readonly lone: number
+  /** The sum of the compact locks after each step. */
+  readonly compact: number
 }
 
 /** Each step has random numbers of its own, so that a life can run again with fewer steps. */
@@ -38,17 +38,17 @@ export function liveTwice(options: LifeOptions): Life {
 function play({ seed, nodes }: LifeOptions, steps: readonly number[]): Life {
   const variants = [true, false].map((loneLocks) => new Variant(nodes, loneLocks))
   const told: string[] = []
-  let lone = 0
+  let compact = 0
   for (const step of steps) {
     const words = variants.map((variant) => variant.step(createRandom(`${seed}/${step}`)))
     told.push(words[0] ?? '')
     const [short, long] = variants.map((variant) => variant.seen())
     if (short !== long) {
-      return { fault: `lone: ${short}\nnever: ${long}`, steps: told, lone }
+      return { fault: `compact: ${short}\nnever: ${long}`, steps: told, compact }
     }
-    lone += variants[0]?.loneCount ?? 0
+    compact += variants[0]?.compactCount ?? 0
   }
-  return { fault: undefined, steps: told, lone }
+  return { fault: undefined, steps: told, compact }
 }
 
 class Variant {
@@ -69,9 +69,9 @@ class Variant {
     for (let id = 1; id <= nodes; id += 1) for (let count = 0; count < 3; count += 1) this.#open(id)
   }
 
-  get loneCount(): number {
+  get compactCount(): number {
     return this.#processes()
-      .map(({ engine }) => engine.describe().split(' lone: ').length - 1)
+      .map(({ engine }) => engine.describe().split(' compact: ').length - 1)
       .reduce((sum, count) => sum + count, 0)
   }
 

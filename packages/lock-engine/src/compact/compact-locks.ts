@@ -1,6 +1,6 @@
 /**
- * The fast path for uncontended local locks. A *lone lock* is the only lock on its resource, and is held by a
- * session on the resource's master. It has no range, owner, value or parent, and is stored as one compact
+ * The fast path for uncontended local locks. A *compact lock* is the only lock on its resource, and is held by a
+ * session on the resource's master. It has no range, owner, value or parent, and is stored as one
  * object. Most locks are like this. No other node needs to know about it, and the first lock on a resource is
  * always granted.
  *
@@ -9,11 +9,11 @@
  * is the reverse). So the locking rules are implemented only once.
  *
  * Invariants:
- * - L1: A name has a lone lock or rows in the other tables (a resource, a holder's lock, a local directory
- *   entry), never both. Otherwise the master table, which cannot see the lone lock, could grant a conflicting
+ * - L1: A name has a compact lock or rows in the other tables (a resource, a holder's lock, a local directory
+ *   entry), never both. Otherwise the master table, which cannot see the compact lock, could grant a conflicting
  *   one.
- * - L2: This node masters every lone lock. A name leaves the table when a view moves it, and its lock is
- *   reported to the new master (`../takeover/lone-takeover.ts`).
+ * - L2: This node masters every name in the table. A name leaves it when a view moves it, and its lock is
+ *   reported to the new master (`../takeover/compact-takeover.ts`).
  * - L3: Fencing tokens keep increasing, because folding and unfolding carry the name's counter along.
  * - L6: A name that was taken over grants nothing until that takeover has opened: it unfolds into a closed
  *   tree, even without a lock, and is not retired. Other locks on it may still be reported or reclaimed.
@@ -22,27 +22,27 @@
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import type { Draft } from '@holdfast/primitives/internal'
 import type { Directory } from '../directory/directory.ts'
+import type { CompactIndex, CompactOfSession } from '../holder/compact-index.ts'
 import type { HolderTable } from '../holder/holder-table.ts'
-import type { LoneIndex, LoneOfSession } from '../holder/lone-index.ts'
 import type { SessionLocks } from '../holder/registry.ts'
 import type { MasterServices } from '../master/master-services.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy, Resource, Tree, TreeFields } from '../master/resource.ts'
-import { eraOf, hasTokenLeft } from '../model/fencing-tokens.ts'
-import { has } from '../model/flags.ts'
-import { canWrite, rankOf } from '../model/lock-mode.ts'
 import {
+  type CompactLock,
   counterOf,
-  keyOfLone,
-  type LoneLock,
+  keyOfCompact,
   mark,
   modeOf,
   packModeAndFlags,
   reportedNumberOf,
-  tokenOfLone,
+  tokenOfCompact,
   unmastered,
-  valueOfLone,
-} from '../model/lone-lock.ts'
+  valueOfCompact,
+} from '../model/compact-lock.ts'
+import { eraOf, hasTokenLeft } from '../model/fencing-tokens.ts'
+import { has } from '../model/flags.ts'
+import { canWrite, rankOf } from '../model/lock-mode.ts'
 import type { EngineEvent, LockCall, ResourceName, ValueBlock } from '../model/messages.ts'
 import {
   isPlainRequest,
@@ -55,11 +55,11 @@ import type { LockMessage } from '../protocol/lock-messages.ts'
 import type { WriterRecord } from '../protocol/transfer.ts'
 import type { Activity } from '../remastering/activity.ts'
 import type { Job } from '../services/long-work.ts'
+import { CompactReader } from './compact-reader.ts'
+import { CompactTable } from './compact-table.ts'
+import { masterCopyOf, writersOf } from './full-copy.ts'
 import { HolderHalves } from './holder-halves.ts'
 import { IdleNames } from './idle-names.ts'
-import { masterCopyOf, writersOf } from './lone-copy.ts'
-import { LoneReader } from './lone-reader.ts'
-import { LoneTable } from './lone-table.ts'
 import { type HalfGroup, isMasterHalf, isUnreported, MasterHalves } from './master-halves.ts'
 
 /** What a holder may send about a granted lock that has no pending call. */
@@ -67,7 +67,7 @@ const FIRST_TO_MASTER: ReadonlySet<string> = new Set(['convert', 'unlock', 'orph
 
 type Appointed = Extract<LockMessage, { readonly kind: 'appointed' }>
 
-export interface LoneTables {
+export interface CompactTables {
   readonly holders: HolderTable
   readonly masters: MasterTable
   readonly directory: Directory
@@ -79,28 +79,28 @@ export interface LoneTables {
   noteHandedOver(resource: Resource, value: ValueBlock, writers: WriterRecord[]): void
 }
 
-export class LoneLocks {
-  readonly names: LoneTable = new LoneTable()
-  readonly reader: LoneReader
+export class CompactLocks {
+  readonly names: CompactTable = new CompactTable()
+  readonly reader: CompactReader
   readonly masterHalves: MasterHalves
   readonly holderHalves: HolderHalves
   readonly idle: IdleNames
   /** The takeover sets this while it sends the entries of names, so that it misses no name that unfolds. */
-  onUnfold: ((lone: LoneLock) => void) | undefined
+  onUnfold: ((compact: CompactLock) => void) | undefined
   readonly #engine: MasterServices
-  readonly #tables: LoneTables
-  readonly #holder: LoneIndex
+  readonly #tables: CompactTables
+  readonly #holder: CompactIndex
   readonly isOn: boolean
 
-  constructor(engine: MasterServices, tables: LoneTables, isOn: boolean) {
+  constructor(engine: MasterServices, tables: CompactTables, isOn: boolean) {
     this.#engine = engine
     this.isOn = isOn
     this.masterHalves = new MasterHalves(this.names, () => engine.view.self)
     this.holderHalves = new HolderHalves(engine, tables.holders)
-    this.reader = new LoneReader(engine, tables, this)
+    this.reader = new CompactReader(engine, tables, this)
     this.idle = new IdleNames(engine, tables, this)
     this.#tables = tables
-    this.#holder = tables.holders.lone
+    this.#holder = tables.holders.compact
   }
 
   // --- calls ------------------------------------------------------------------------------------
@@ -109,24 +109,24 @@ export class LoneLocks {
   call(session: number, call: LockCall): EngineEvent | undefined {
     if (call.kind === 'request' && isPlainRequest(call)) return this.#request(session, call)
     const locks = this.#holder.of(session)
-    const lone = locks?.get(call.lock)
-    if (lone !== undefined && isPlainUnlock(call) && this.free(session, call.lock)) {
-      this.idle.retireIfSurplus(lone)
+    const compact = locks?.get(call.lock)
+    if (compact !== undefined && isPlainUnlock(call) && this.free(session, call.lock)) {
+      this.idle.retireIfSurplus(compact)
       return { kind: 'completion', call: call.call, lock: call.lock, outcome: 'unlocked' }
     }
-    if (lone !== undefined) this.unfold(lone)
+    if (compact !== undefined) this.unfold(compact)
     else if (locks !== undefined && 'resource' in call) this.#unfoldFor(locks, call)
     return undefined
   }
 
   #request(session: number, call: PlainRequest): EngineEvent | undefined {
-    const lone = this.take(session, call)
-    return lone && grantOf(call.call, lone)
+    const compact = this.take(session, call)
+    return compact && grantOf(call.call, compact)
   }
 
-  /** Unfolds the lone lock that a call conflicts with, or that is to be its parent. */
+  /** Unfolds the compact lock that a call conflicts with, or that is to be its parent. */
   #unfoldFor(
-    locks: LoneOfSession,
+    locks: CompactOfSession,
     { resource, parent }: Extract<LockCall, { resource: unknown }>,
   ): void {
     const above = parent === undefined ? undefined : locks.get(parent)
@@ -135,7 +135,7 @@ export class LoneLocks {
   }
 
   /** Grants a lock without any message, if the resource has no other lock and no waiting call. */
-  take(session: number, request: Plain): LoneLock | undefined {
+  take(session: number, request: Plain): CompactLock | undefined {
     const { resource, lock, mode, notify, alone, label } = request
     const known = this.names.get(resource.space, resource.name)
     if (known !== undefined && (known.session !== 0 || (known.terms & mark.rebuilt) !== 0)) {
@@ -145,74 +145,76 @@ export class LoneLocks {
     const entry = this.#holder.admit(session, lock)
     // The slow path reports the error.
     if (entry === undefined) return undefined
-    const lone = known ?? this.#fold(resource, label)
-    if (lone === undefined) return undefined
+    const compact = known ?? this.#fold(resource, label)
+    if (compact === undefined) return undefined
     const { view } = this.#engine
-    if (canWrite(mode) && !hasTokenLeft(view, counterOf(view, lone))) {
-      this.unfold(lone)
+    if (canWrite(mode) && !hasTokenLeft(view, counterOf(view, compact))) {
+      this.unfold(compact)
       return undefined
     }
-    if (lone.common.label !== label) lone.common = this.names.share({ ...lone.common, label })
-    lone.session = session
-    lone.lock = lock
-    lone.terms = packModeAndFlags(mode, notify, alone === true)
-    this.#grant(entry, lone)
-    return lone
+    if (compact.common.label !== label)
+      compact.common = this.names.share({ ...compact.common, label })
+    compact.session = session
+    compact.lock = lock
+    compact.terms = packModeAndFlags(mode, notify, alone === true)
+    this.#grant(entry, compact)
+    return compact
   }
 
-  #grant(entry: SessionLocks, lone: LoneLock): void {
+  #grant(entry: SessionLocks, compact: CompactLock): void {
     const { view, times, now } = this.#engine
-    const mode = modeOf(lone)
-    lone.since = Math.floor(now)
-    this.#holder.add(entry, lone)
+    const mode = modeOf(compact)
+    compact.since = Math.floor(now)
+    this.#holder.add(entry, compact)
     times.waited.add(mode, 0)
-    if (canWrite(mode)) this.#engine.onTokenIssued(this.names.issueToken(view, lone)) // L3
+    if (canWrite(mode)) this.#engine.onTokenIssued(this.names.issueToken(view, compact)) // L3
   }
 
-  /** Frees a lone lock without any message. Returns false when the session has no such lock that this node masters. */
+  /** Frees a compact lock without any message. Returns false when the session has no such lock that this node masters. */
   free(session: number, lock: number): boolean {
-    const lone =
+    const compact =
       this.#holder.remove(session, lock, unmastered | mark.rebuilt) ??
       this.#removeRebuilt(session, lock)
-    if (lone !== undefined) this.#markIdle(lone)
-    return lone !== undefined
+    if (compact !== undefined) this.#markIdle(compact)
+    return compact !== undefined
   }
 
   /** A handover may yet name a reported lock as a writer. If the lock were gone, its value would count as lost. */
-  #removeRebuilt(session: number, lock: number): LoneLock | undefined {
-    const lone = this.#holder.of(session)?.get(lock)
-    const mustStay = lone && reportedNumberOf(lone) !== undefined && this.isClosed(lone)
+  #removeRebuilt(session: number, lock: number): CompactLock | undefined {
+    const compact = this.#holder.of(session)?.get(lock)
+    const mustStay = compact && reportedNumberOf(compact) !== undefined && this.isClosed(compact)
     return mustStay ? undefined : this.#holder.remove(session, lock, unmastered)
   }
 
-  #markIdle(lone: LoneLock): void {
+  #markIdle(compact: CompactLock): void {
     const now = Math.floor(this.#engine.now)
-    this.#engine.times.held.add(modeOf(lone), now - lone.since)
-    lone.session = 0
-    lone.since = now
-    if ((lone.terms & mark.rebuilt) === 0) return
-    lone.counter = this.#counterOf(lone)
-    lone.common = this.names.share({ ...lone.common, era: eraOf(this.#engine.view) })
-    if (!this.isClosed(lone)) lone.terms = 0 // L6
+    this.#engine.times.held.add(modeOf(compact), now - compact.since)
+    compact.session = 0
+    compact.since = now
+    if ((compact.terms & mark.rebuilt) === 0) return
+    compact.counter = this.#counterOf(compact)
+    compact.common = this.names.share({ ...compact.common, era: eraOf(this.#engine.view) })
+    if (!this.isClosed(compact)) compact.terms = 0 // L6
   }
 
-  isClosed({ terms, common }: LoneLock): boolean {
+  isClosed({ terms, common }: CompactLock): boolean {
     return has(terms, mark.rebuilt) && !this.#tables.hasOpened(common.takenOver)
   }
 
   /** A rebuilt lock has a token of an earlier view, but another master may have served its name in this one (E3). */
-  #counterOf(lone: LoneLock): number {
-    return has(lone.terms, mark.rebuilt)
+  #counterOf(compact: CompactLock): number {
+    return has(compact.terms, mark.rebuilt)
       ? this.#tables.directory.counter
-      : counterOf(this.#engine.view, lone)
+      : counterOf(this.#engine.view, compact)
   }
 
-  /** Frees the lone locks of a session that has ended. They never wrote a value block, so no value is lost. */
-  *freeAll(session: number, locks: LoneOfSession): Job {
+  /** Frees the compact locks of a session that has ended. They never wrote a value block, so no value is lost. */
+  *freeAll(session: number, locks: CompactOfSession): Job {
     for (const lock of locks.scan()) {
-      const lone = locks.get(lock)
-      if (lone?.session === session && has(lone.terms, unmastered)) this.holderHalves.release(lone)
-      else if (lone?.session === session) this.freeIfEnded(lone)
+      const compact = locks.get(lock)
+      if (compact?.session === session && has(compact.terms, unmastered))
+        this.holderHalves.release(compact)
+      else if (compact?.session === session) this.freeIfEnded(compact)
       yield
     }
   }
@@ -231,17 +233,18 @@ export class LoneLocks {
   }
 
   /** Returns false if there is no lock, or it has not ended. */
-  freeIfEnded(lone: LoneLock): boolean {
-    if (lone.session === 0 || this.reader.isGranted(lone) || isUnreported(lone)) return false
-    if (!isMasterHalf(lone)) this.#holder.removeEnded()
-    this.#markIdle(isMasterHalf(lone) ? this.masterHalves.unbind(lone) : lone)
+  freeIfEnded(compact: CompactLock): boolean {
+    if (compact.session === 0 || this.reader.isGranted(compact) || isUnreported(compact))
+      return false
+    if (!isMasterHalf(compact)) this.#holder.removeEnded()
+    this.#markIdle(isMasterHalf(compact) ? this.masterHalves.unbind(compact) : compact)
     return true
   }
 
   // --- folding and unfolding ----------------------------------------------------------------------
 
   /** Makes the object for a name without locks. This node masters the name already, or no node does. */
-  #fold(resource: ResourceName, label: string | undefined): LoneLock | undefined {
+  #fold(resource: ResourceName, label: string | undefined): CompactLock | undefined {
     if (!this.isOn || nameError(resource) !== undefined) return undefined
     const { masters, directory, activity } = this.#tables
     const key = keyOf(resource)
@@ -253,7 +256,7 @@ export class LoneLocks {
     const counter = full?.counter ?? (root ? undefined : directory.counterOfNew(key))
     if (counter === undefined) return undefined
     directory.forget(key)
-    // The uses of a lone lock are not counted, so the counts of other nodes would mislead.
+    // The uses of a compact lock are not counted, so the counts of other nodes would mislead.
     activity.forget(key)
     const { takenOver = 0, entryAt } = full ?? {}
     return this.#add(resource, { counter, takenOver, entryAt }, label)
@@ -263,17 +266,17 @@ export class LoneLocks {
     { space, name }: ResourceName,
     tree: Omit<TreeFields, 'key'>,
     label: string | undefined,
-  ): LoneLock {
+  ): CompactLock {
     const { view } = this.#engine
     const { counter, takenOver, entryAt = view.self } = tree
     const common = this.names.share({ space, era: eraOf(view), takenOver, entryAt, label })
-    const lone = { name, common, session: 0, lock: 0, terms: 0, counter, since: 0 }
-    this.names.put(lone)
-    return lone
+    const compact = { name, common, session: 0, lock: 0, terms: 0, counter, since: 0 }
+    this.names.put(compact)
+    return compact
   }
 
   /**
-   * The directory node has appointed this node. If only one plain request waits for that, grants it as a lone lock.
+   * The directory node has appointed this node. If only one plain request waits for that, grants it as a compact lock.
    * Otherwise changes nothing, and returns false.
    */
   takeAppointed(from: NodeId, { lock, counter }: Appointed): boolean {
@@ -285,12 +288,12 @@ export class LoneLocks {
     if (hasRows || !hasTokenLeft(this.#engine.view, counter)) return false
     if (this.#engine.attributesOf(key).mastering === 'hash') return false
     if (copies.routes.of(this.#engine.view.self, session)?.isOutdated === true) return false
-    const lone = this.#add(nameOf(key), { counter, takenOver: 0, entryAt: from }, label)
-    lone.session = session
-    lone.lock = sessionLock
-    lone.terms = held.traits | rankOf(pending.mode)
-    this.#grant(this.#holder.drop(held), lone)
-    this.#engine.event(session, grantOf(pending.call, lone))
+    const compact = this.#add(nameOf(key), { counter, takenOver: 0, entryAt: from }, label)
+    compact.session = session
+    compact.lock = sessionLock
+    compact.terms = held.traits | rankOf(pending.mode)
+    this.#grant(this.#holder.drop(held), compact)
+    this.#engine.event(session, grantOf(pending.call, compact))
     return true
   }
 
@@ -309,73 +312,73 @@ export class LoneLocks {
   }
 
   #unfoldName({ space, name }: ResourceName): void {
-    const lone = this.names.get(space, name)
-    if (lone !== undefined) this.unfold(lone)
+    const compact = this.names.get(space, name)
+    if (compact !== undefined) this.unfold(compact)
   }
 
-  /** Unfolds one lock of a session, if it is a lone lock. */
+  /** Unfolds one lock of a session, if it is a compact lock. */
   unfoldOne(session: number, lock: number): void {
-    const lone = this.#holder.of(session)?.get(lock)
-    if (lone !== undefined) this.unfold(lone)
+    const compact = this.#holder.of(session)?.get(lock)
+    if (compact !== undefined) this.unfold(compact)
   }
 
   /** Makes the rows that the object stands for. The session gets no event. */
-  unfold(lone: LoneLock): void {
-    if (has(lone.terms, unmastered)) {
-      this.unfoldKey(keyOfLone(lone)) // L1
-      this.holderHalves.unfold(lone)
+  unfold(compact: CompactLock): void {
+    if (has(compact.terms, unmastered)) {
+      this.unfoldKey(keyOfCompact(compact)) // L1
+      this.holderHalves.unfold(compact)
     }
     // A lock that has ended does not wait for its turn to be freed.
-    else if (this.freeIfEnded(lone)) this.unfoldKey(keyOfLone(lone))
-    else this.#unfoldMastered(lone)
+    else if (this.freeIfEnded(compact)) this.unfoldKey(keyOfCompact(compact))
+    else this.#unfoldMastered(compact)
   }
 
-  #unfoldMastered(lone: LoneLock): void {
-    this.onUnfold?.(lone)
+  #unfoldMastered(compact: CompactLock): void {
+    this.onUnfold?.(compact)
     // A newer view may come before the takeover has sent that entry. Then the master table has to send it.
-    const entryAt = this.onUnfold === undefined ? lone.common.entryAt : undefined
-    this.names.remove(lone)
+    const entryAt = this.onUnfold === undefined ? compact.common.entryAt : undefined
+    this.names.remove(compact)
     const { masters, directory } = this.#tables
-    const { takenOver } = lone.common
+    const { takenOver } = compact.common
     const { self } = this.#engine.view
-    const key = keyOfLone(lone)
-    const counter = this.#counterOf(lone)
-    const tree = this.isClosed(lone)
+    const key = keyOfCompact(compact)
+    const counter = this.#counterOf(compact)
+    const tree = this.isClosed(compact)
       ? masters.trees.takeOver(key, takenOver, counter)
       : masters.trees.restore({ key, takenOver, entryAt, counter })
     directory.index(key, { master: self, takenOver })
-    const writers = lone.session === 0 ? [] : this.#unfoldLock(lone, tree)
-    if (tree.state === 'closed' && has(lone.terms, mark.handedOver))
-      this.#tables.noteHandedOver(tree.root, valueOfLone(lone), writers)
+    const writers = compact.session === 0 ? [] : this.#unfoldLock(compact, tree)
+    if (tree.state === 'closed' && has(compact.terms, mark.handedOver))
+      this.#tables.noteHandedOver(tree.root, valueOfCompact(compact), writers)
   }
 
   /** Returns the lock as a handover would name it. */
-  #unfoldLock(lone: LoneLock, tree: Tree): WriterRecord[] {
+  #unfoldLock(compact: CompactLock, tree: Tree): WriterRecord[] {
     const { masters } = this.#tables
     const { key, takenOver } = tree
-    const half = isMasterHalf(lone) ? lone : undefined
+    const half = isMasterHalf(compact) ? compact : undefined
     if (half !== undefined) this.masterHalves.remove(half)
     if (half?.group.state === 'unreported') return writersOf(half, half.group, half.number) // L8
     const mastery = { master: this.#engine.view.self, takenOver }
-    const { number } = half ?? this.#holder.unfold(lone, key, mastery, reportedNumberOf(lone))
-    const copy = masterCopyOf(this.#engine, lone, masters.trees.resourceIn(tree, key), number)
+    const { number } = half ?? this.#holder.unfold(compact, key, mastery, reportedNumberOf(compact))
+    const copy = masterCopyOf(this.#engine, compact, masters.trees.resourceIn(tree, key), number)
     if (tree.state === 'closed') this.#tables.noteRebuilt(copy)
     const route = typeof half?.group.key === 'object' ? half.group.key : undefined
     if (half?.group.state === 'stranded') masters.copies.addStranded(copy, route)
     else masters.addUnfolded(copy)
-    return writersOf(lone, copy, number)
+    return writersOf(compact, copy, number)
   }
 }
 
-function grantOf(call: number, lone: LoneLock): EngineEvent {
+function grantOf(call: number, compact: CompactLock): EngineEvent {
   const granted: Draft<EngineEvent> = {
     kind: 'completion',
     call,
-    lock: lone.lock,
+    lock: compact.lock,
     outcome: 'granted',
-    mode: modeOf(lone),
+    mode: modeOf(compact),
   }
-  const token = tokenOfLone(lone)
+  const token = tokenOfCompact(compact)
   if (token !== undefined) granted.token = token
   return granted
 }

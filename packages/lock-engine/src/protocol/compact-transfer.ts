@@ -4,19 +4,20 @@
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { isFlag, isListOf, isOpenUnion, isText, isUint } from '@holdfast/primitives/internal'
+import { transferredTerms } from '../model/compact-lock.ts'
 import { counterMax, eraMax } from '../model/fencing-tokens.ts'
 import { nameBytesMax } from '../model/limits.ts'
-import { transferredTerms } from '../model/lone-lock.ts'
 import { nameError } from '../model/resource-key.ts'
 import type { Route } from '../model/route.ts'
 import { isLabel } from './lock-messages.ts'
 import { isRoute } from './transfer.ts'
 
 /** A batch ends at so many locks, or once its names have so many characters. Then it is no larger than other records. */
-export const loneBatchMax = { locks: 32, characters: 1_200 } as const
+export const compactBatchMax = { locks: 32, characters: 1_200 } as const
 
 /** Plain granted locks of one session. Each list has one item for each lock. */
-export interface LoneTransfer {
+export interface CompactTransfer {
+  /** On the wire, compact locks are called `lone`. */
   readonly kind: 'lone'
   readonly takenOver: Epoch
   readonly holder: NodeId
@@ -34,7 +35,7 @@ export interface LoneTransfer {
   /** The holder's numbers of the locks. */
   readonly numbers: number[]
   readonly sessionLocks: number[]
-  /** As in `LoneLock`. */
+  /** As in `CompactLock`. */
   readonly terms: number[]
   readonly counters: number[]
   readonly heldMs: number[]
@@ -42,9 +43,9 @@ export interface LoneTransfer {
 
 const number = isUint()
 const name = isText(nameBytesMax)
-const numbers = isListOf(number, loneBatchMax.locks)
+const numbers = isListOf(number, compactBatchMax.locks)
 
-const hasFields = isOpenUnion<LoneTransfer>({
+const hasFields = isOpenUnion<CompactTransfer>({
   lone: [
     {
       takenOver: number,
@@ -54,20 +55,20 @@ const hasFields = isOpenUnion<LoneTransfer>({
       isLast: isFlag,
       space: name,
       era: isUint(eraMax),
-      names: isListOf(name, loneBatchMax.locks),
+      names: isListOf(name, compactBatchMax.locks),
       numbers,
       sessionLocks: numbers,
       terms: numbers,
-      counters: isListOf(isUint(counterMax), loneBatchMax.locks),
+      counters: isListOf(isUint(counterMax), compactBatchMax.locks),
       heldMs: numbers,
     },
     { route: isRoute, label: isLabel },
   ],
 })
 
-export function isLoneTransfer(value: unknown): value is LoneTransfer {
+export function isCompactTransfer(value: unknown): value is CompactTransfer {
   if (!hasFields(value)) return false
-  const batch = value as LoneTransfer
+  const batch = value as CompactTransfer
   const { session, space, names, terms } = batch
   const lists = [batch.numbers, batch.sessionLocks, terms, batch.counters, batch.heldMs]
   return (

@@ -1,20 +1,20 @@
 /**
- * The holder's index of uncontended locks in compact form (lone locks). `lone/` modifies the holder table
+ * The holder's index of compact locks. `compact/` modifies the holder table
  * only through this class.
  */
 import type { NodeId } from '@holdfast/primitives'
 import type { NumberMap } from '@holdfast/primitives/internal'
+import {
+  type CompactLock,
+  isAlone,
+  isNotified,
+  modeOf,
+  onlyAttempt,
+  tokenOfCompact,
+} from '../model/compact-lock.ts'
 import { flag } from '../model/flags.ts'
 import { priorityDefault } from '../model/limits.ts'
 import { internalSession } from '../model/lock-id.ts'
-import {
-  isAlone,
-  isNotified,
-  type LoneLock,
-  modeOf,
-  onlyAttempt,
-  tokenOfLone,
-} from '../model/lone-lock.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import { defaultAttributes as attributes } from '../model/space-attributes.ts'
 import type { Mastery } from '../model/view.ts'
@@ -23,12 +23,12 @@ import { newLock } from './new-lock.ts'
 import type { LockRegistry, SessionLocks } from './registry.ts'
 import type { SessionCalls } from './session-calls.ts'
 
-/** Read-only view of one session's lone locks, by lock number. */
-export type LoneOfSession = Pick<NumberMap<LoneLock>, 'get' | 'scan' | 'size'>
+/** Read-only view of one session's compact locks, by lock number. */
+export type CompactOfSession = Pick<NumberMap<CompactLock>, 'get' | 'scan' | 'size'>
 
 type PlainLookup = HeldLock & { readonly pending: Pending & { readonly call: number } }
 
-export class LoneIndex {
+export class CompactIndex {
   readonly #registry: LockRegistry
   readonly #calls: SessionCalls
 
@@ -39,50 +39,51 @@ export class LoneIndex {
 
   /** The locks of an ended session count until `removeEnded`. */
   get count(): number {
-    return this.#registry.loneCount
+    return this.#registry.compactCount
   }
 
   /** Returns nothing for a session that has ended. */
-  of(session: number): LoneOfSession | undefined {
-    return this.#registry.sessions.get(session)?.lone
+  of(session: number): CompactOfSession | undefined {
+    return this.#registry.sessions.get(session)?.compact
   }
 
   /** False for a name without a lock, and for a lock of a session that has ended. */
-  isHeld(lone: LoneLock): boolean {
-    return this.of(lone.session)?.get(lone.lock) === lone
+  isHeld(compact: CompactLock): boolean {
+    return this.of(compact.session)?.get(compact.lock) === compact
   }
 
   /** Returns the session for `add`, if it may have a new lock of that number. */
   admit(session: number, lock: number): SessionLocks | undefined {
     const entry = this.#registry.sessions.get(session)
     if (entry === undefined) return undefined
-    if (entry.lone.has(lock) || entry.locks.has(lock)) return undefined
+    if (entry.compact.has(lock) || entry.locks.has(lock)) return undefined
     return this.#calls.capacityError(entry) === undefined ? entry : undefined
   }
 
-  add(entry: SessionLocks, lone: LoneLock): void {
-    entry.lone.set(lone.lock, lone)
-    this.#registry.loneCount += 1
+  add(entry: SessionLocks, compact: CompactLock): void {
+    entry.compact.set(compact.lock, compact)
+    this.#registry.compactCount += 1
   }
 
   /** Puts another object in the place of the lock's present one. */
-  replace(lone: LoneLock): void {
-    this.#registry.sessions.get(lone.session)?.lone.set(lone.lock, lone)
+  replace(compact: CompactLock): void {
+    this.#registry.sessions.get(compact.session)?.compact.set(compact.lock, compact)
   }
 
-  /** Returns nothing when the session has no lone lock of that number, or one with a mark in `except`. */
-  remove(session: number, lock: number, except = 0): LoneLock | undefined {
-    const locks = this.#registry.sessions.get(session)?.lone
-    const lone = locks?.get(lock)
-    if (locks === undefined || lone === undefined || (lone.terms & except) !== 0) return undefined
+  /** Returns nothing when the session has no compact lock of that number, or one with a mark in `except`. */
+  remove(session: number, lock: number, except = 0): CompactLock | undefined {
+    const locks = this.#registry.sessions.get(session)?.compact
+    const compact = locks?.get(lock)
+    if (locks === undefined || compact === undefined || (compact.terms & except) !== 0)
+      return undefined
     locks.delete(lock)
-    this.#registry.loneCount -= 1
-    return lone
+    this.#registry.compactCount -= 1
+    return compact
   }
 
-  /** Call this once for each lone lock of a session that has ended. */
+  /** Call this once for each compact lock of a session that has ended. */
   removeEnded(): void {
-    this.#registry.loneCount -= 1
+    this.#registry.compactCount -= 1
   }
 
   // --- folding and unfolding ----------------------------------------------------------------------
@@ -91,7 +92,7 @@ export class LoneIndex {
     return this.#registry.trees.has(root)
   }
 
-  /** The lock whose lookup that node answers, if it is alone on its tree and a lone lock can stand for it. */
+  /** The lock whose lookup that node answers, if it is alone on its tree and a compact lock can stand for it. */
   plainLookup(from: NodeId, number: number): PlainLookup | undefined {
     const held = this.#registry.locks.get(number)
     if (held?.tree.lookup !== held || held?.sentTo !== from || held.tree.locks.size > 1)
@@ -102,30 +103,30 @@ export class LoneIndex {
 
   /** Forgets the lock that `plainLookup` has returned. Returns its session, for `add`. */
   drop(held: PlainLookup): SessionLocks {
-    // The lone lock shows who the master is, so the registry need not remember that.
+    // The compact lock shows who the master is, so the registry need not remember that.
     held.tree.mastery = undefined
     this.#registry.remove(held)
     return this.#registry.sessions.get(held.session) as SessionLocks
   }
 
-  /** Replaces a held lone lock by the lock that an ordinary request would have made. Without a master it is yet to be reclaimed. */
+  /** Replaces a held compact lock by the lock that an ordinary request would have made. Without a master it is yet to be reclaimed. */
   unfold(
-    lone: LoneLock,
+    compact: CompactLock,
     key: ResourceKey,
     mastery: Mastery | undefined,
     number: number = this.#registry.nextNumber(),
   ): HeldLock {
-    const { session, lock, name, common } = lone
+    const { session, lock, name, common } = compact
     const call = {
       kind: 'request',
       call: 0,
       lock,
       resource: { space: common.space, name },
-      mode: modeOf(lone),
+      mode: modeOf(compact),
       noQueue: false,
       useValue: false,
-      notify: isNotified(lone),
-      alone: isAlone(lone),
+      notify: isNotified(compact),
+      alone: isAlone(compact),
       ...(common.label && { label: common.label }),
     } as const
     const tree = this.#registry.treeFor(key)
@@ -138,8 +139,8 @@ export class LoneIndex {
     held.attemptCount = onlyAttempt
     held.pending = undefined
     held.granted = call.mode
-    held.grantedAt = lone.since
-    held.token = tokenOfLone(lone)
+    held.grantedAt = compact.since
+    held.token = tokenOfCompact(compact)
     this.remove(session, lock)
     this.#registry.add(this.#registry.sessions.get(session) as SessionLocks, held)
     return held

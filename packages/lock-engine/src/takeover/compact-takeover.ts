@@ -1,34 +1,40 @@
 /**
- * The view-change steps for locks in compact form: lone locks and halves. Whatever the reason why a name moves,
- * its holder and its old master send what they would for a full record, but in batches (`lone-batches.ts`).
- * `lone-arrivals.ts` has the new master's side. For names that stay, the node sends entries to their new directory
+ * The view-change steps for compact locks and their halves. Whatever the reason why a name moves,
+ * its holder and its old master send what they would for a full record, but in batches (`compact-batches.ts`).
+ * `compact-arrivals.ts` has the new master's side. For names that stay, the node sends entries to their new directory
  * nodes.
  */
 
-import type { HolderHalf } from '../lone/holder-halves.ts'
-import type { LoneLocks } from '../lone/lone-locks.ts'
-import { type HalfGroup, isMasterHalf } from '../lone/master-halves.ts'
-import { handoverMarks, keyOfLone, type LoneLock, mark, valueOfLone } from '../model/lone-lock.ts'
+import type { CompactLocks } from '../compact/compact-locks.ts'
+import type { HolderHalf } from '../compact/holder-halves.ts'
+import { type HalfGroup, isMasterHalf } from '../compact/master-halves.ts'
+import {
+  type CompactLock,
+  handoverMarks,
+  keyOfCompact,
+  mark,
+  valueOfCompact,
+} from '../model/compact-lock.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import { entryFor, type Transfer } from '../protocol/transfer.ts'
 import type { Job } from '../services/long-work.ts'
+import { CompactBatches, type Shipment } from './compact-batches.ts'
 import type { LockTables } from './lock-tables.ts'
-import { LoneBatches, type Shipment } from './lone-batches.ts'
 import type { ViewChange } from './rule.ts'
 
-export class LoneTakeover {
-  readonly batches: LoneBatches
+export class CompactTakeover {
+  readonly batches: CompactBatches
   readonly #tables: LockTables
-  readonly #table: LoneLocks
+  readonly #table: CompactLocks
   /** True when the entries for the view before were not all sent. */
   #isBehind = false
   /** Entries of locks that were unfolded before the scan reached them. */
   #early: Transfer[] = []
 
-  constructor(tables: LockTables & { readonly lone: LoneLocks }) {
-    this.batches = new LoneBatches(tables)
+  constructor(tables: LockTables & { readonly compact: CompactLocks }) {
+    this.batches = new CompactBatches(tables)
     this.#tables = tables
-    this.#table = tables.lone
+    this.#table = tables.compact
   }
 
   /** Call this before the other tables install the view. */
@@ -45,14 +51,14 @@ export class LoneTakeover {
     if (table.names.size === 0) return
     for (const root of change.takenAway) table.unfoldKey(root)
     const mayMove = change.movesAllOf({ master, takenOver: table.names.newestTakeover })
-    for (const lone of mayMove ? table.names : []) {
-      if (change.movesAllOf({ master, takenOver: lone.common.takenOver }))
-        this.#handOver(lone, change) // L2
+    for (const compact of mayMove ? table.names : []) {
+      if (change.movesAllOf({ master, takenOver: compact.common.takenOver }))
+        this.#handOver(compact, change) // L2
       yield
     }
     // The master table prepares its entries next. A lock that unfolds after that needs an entry of its own.
-    table.onUnfold = (lone) => {
-      const entry = this.#entryOf(lone, change)
+    table.onUnfold = (compact) => {
+      const entry = this.#entryOf(compact, change)
       if (entry !== undefined) this.#early.push(entry)
     }
   }
@@ -66,8 +72,8 @@ export class LoneTakeover {
 
   #report(half: HolderHalf, change: ViewChange): void {
     const { holderHalves } = this.#table
-    const { lone: index } = this.#tables.holders
-    const key = keyOfLone(half)
+    const { compact: index } = this.#tables.holders
+    const key = keyOfCompact(half)
     if (change.apply(key, half.mastery) === half.mastery) return
     const to = index.hasFullLocksOn(key) ? undefined : this.#shipmentFor(key, change)
     if (!index.isHeld(half)) holderHalves.drop(half)
@@ -78,36 +84,37 @@ export class LoneTakeover {
     }
   }
 
-  #handOver(lone: LoneLock, change: ViewChange): void {
+  #handOver(compact: CompactLock, change: ViewChange): void {
     const table = this.#table
     const { directory, view } = this.#tables
-    const key = keyOfLone(lone)
+    const key = keyOfCompact(compact)
     const to = this.#shipmentFor(key, change)
-    const isIdle = table.freeIfEnded(lone) || lone.session === 0
+    const isIdle = table.freeIfEnded(compact) || compact.session === 0
     if (to === undefined && !isIdle) {
-      table.unfold(lone)
+      table.unfold(compact)
       return
     }
-    table.names.remove(lone)
-    // The lone lock stood for its entry, too. Without one, the name would be free before its holder has reported (D3).
+    table.names.remove(compact)
+    // The compact lock stood for its entry, too. Without one, the name would be free before its holder has reported (D3).
     if (change.directory(key) === view.self)
-      directory.index(key, { master: view.self, takenOver: lone.common.takenOver })
-    if (to !== undefined && !isIdle) this.#ship(lone, to)
+      directory.index(key, { master: view.self, takenOver: compact.common.takenOver })
+    if (to !== undefined && !isIdle) this.#ship(compact, to)
   }
 
-  #ship(lone: LoneLock, to: Shipment): void {
+  #ship(compact: CompactLock, to: Shipment): void {
     const table = this.#table
-    const known = valueOfLone(lone).valid ? handoverMarks : mark.handedOver
+    const known = valueOfCompact(compact).valid ? handoverMarks : mark.handedOver
     // A closed name may have other locks, so this node vouches for nothing.
-    const marks = table.isClosed(lone) ? 0 : known
-    if (isMasterHalf(lone)) {
-      table.masterHalves.remove(lone)
-      if (marks !== 0) this.batches.add(to, lone.group, lone, { number: lone.number, marks })
+    const marks = table.isClosed(compact) ? 0 : known
+    if (isMasterHalf(compact)) {
+      table.masterHalves.remove(compact)
+      if (marks !== 0)
+        this.batches.add(to, compact.group, compact, { number: compact.number, marks })
       return
     }
     const number = this.#tables.holders.registry.nextNumber()
-    table.holderHalves.split(lone, number, to.mastery)
-    this.batches.add(to, lone.session, lone, { number, marks })
+    table.holderHalves.split(compact, number, to.mastery)
+    this.batches.add(to, compact.session, compact, { number, marks })
   }
 
   /** The view is active, and all reclaims are done. */
@@ -131,8 +138,8 @@ export class LoneTakeover {
   *entries(change: ViewChange): Generator<Transfer | undefined, void> {
     // When nothing moves, the directory nodes know all names from the view before.
     const names = change.movesNothing && !this.#isBehind ? [] : this.#table.names
-    for (const lone of names) {
-      yield this.#entryOf(lone, change)
+    for (const compact of names) {
+      yield this.#entryOf(compact, change)
       yield* this.#early.splice(0)
     }
     yield* this.#early.splice(0)
@@ -141,13 +148,13 @@ export class LoneTakeover {
   }
 
   /** Returns nothing when the directory node knows the name already. */
-  #entryOf(lone: LoneLock, change: ViewChange): Transfer | undefined {
+  #entryOf(compact: CompactLock, change: ViewChange): Transfer | undefined {
     const { self: master, epoch } = change.view
-    const key = keyOfLone(lone)
-    const { takenOver, entryAt } = lone.common
+    const key = keyOfCompact(compact)
+    const { takenOver, entryAt } = compact.common
     const to = change.directory(key)
     if (!this.#isBehind && change.keepsEntry(entryAt, to)) return undefined
-    lone.common = this.#table.names.share({ ...lone.common, entryAt: to })
+    compact.common = this.#table.names.share({ ...compact.common, entryAt: to })
     return to === master ? undefined : entryFor(to, key, { master, takenOver }, epoch)
   }
 }

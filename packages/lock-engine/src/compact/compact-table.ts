@@ -1,19 +1,19 @@
 import type { Epoch } from '@holdfast/primitives'
 import { ShardedMap } from '@holdfast/primitives/internal'
+import { type CompactLock, counterOf, type SharedFields } from '../model/compact-lock.ts'
 import { eraOf } from '../model/fencing-tokens.ts'
-import { counterOf, type LoneLock, type SharedFields } from '../model/lone-lock.ts'
 import type { EngineView } from '../model/view.ts'
 
 /** Bounds the cache of shared objects. Otherwise lockspaces that are used once would leak memory. */
 const COMMONS_MAX = 4_096
 
 /**
- * All uncontended locks in compact form (lone locks) of one node, by resource name. Each session also indexes
+ * All compact locks of one node, by resource name. Each session also indexes
  * its own.
  */
-export class LoneTable {
+export class CompactTable {
   /** By lockspace and name. So a lookup does not have to build a key. */
-  readonly #spaces = new Map<string, ShardedMap<string, LoneLock>>()
+  readonly #spaces = new Map<string, ShardedMap<string, CompactLock>>()
   #size = 0
   /** The newest takeover by which this node has mastered one of these names. */
   newestTakeover: Epoch = 0
@@ -25,25 +25,25 @@ export class LoneTable {
     return this.#size
   }
 
-  get(space: string, name: string): LoneLock | undefined {
+  get(space: string, name: string): CompactLock | undefined {
     return this.#spaces.get(space)?.get(name)
   }
 
   /** Adds a name, or replaces its present object. */
-  put(lone: LoneLock): void {
-    const { space, takenOver } = lone.common
+  put(compact: CompactLock): void {
+    const { space, takenOver } = compact.common
     let names = this.#spaces.get(space)
     if (names === undefined) {
       names = new ShardedMap()
       this.#spaces.set(space, names)
     }
     this.#size -= names.size
-    names.set(lone.name, lone)
+    names.set(compact.name, compact)
     this.#size += names.size
     this.newestTakeover = Math.max(this.newestTakeover, takenOver)
   }
 
-  remove({ name, common: { space } }: LoneLock): void {
+  remove({ name, common: { space } }: CompactLock): void {
     const names = this.#spaces.get(space)
     if (names?.delete(name) !== true) return
     this.#size -= 1
@@ -51,11 +51,11 @@ export class LoneTable {
   }
 
   /** Gives the lock the next token of its name. Returns the counter of the token. */
-  issueToken(view: EngineView, lone: LoneLock): number {
+  issueToken(view: EngineView, compact: CompactLock): number {
     const era = eraOf(view)
-    lone.counter = counterOf(view, lone) + 1
-    if (lone.common.era !== era) lone.common = this.share({ ...lone.common, era })
-    return lone.counter
+    compact.counter = counterOf(view, compact) + 1
+    if (compact.common.era !== era) compact.common = this.share({ ...compact.common, era })
+    return compact.counter
   }
 
   /** Interns `common`: returns the one shared object with these fields. */
@@ -83,7 +83,7 @@ export class LoneTable {
   }
 
   /** Tolerates concurrent changes. A lock that exists throughout is yielded exactly once. */
-  *[Symbol.iterator](): Generator<LoneLock, void> {
+  *[Symbol.iterator](): Generator<CompactLock, void> {
     for (const names of [...this.#spaces.values()]) yield* names.values()
   }
 }

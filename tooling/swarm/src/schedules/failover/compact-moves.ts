@@ -26,10 +26,10 @@ const plain = {
   noQueueShare: 70,
 } as const
 
-function withLoneLocks(schedule: Schedule): Schedule {
+function withCompactLocks(schedule: Schedule): Schedule {
   return {
     ...schedule,
-    name: `lone-${schedule.name}`,
+    name: `compact-${schedule.name}`,
     prepare(options) {
       const world = schedule.prepare(options)
       const { promiseMs } = world.timing
@@ -60,7 +60,7 @@ const unlocksMissTheLeaver: Schedule = inRounds({
   },
 })
 
-export const loneMoves: readonly Schedule[] = [
+export const compactMoves: readonly Schedule[] = [
   oneNodeFails,
   brokenFailovers,
   failoversInFaults,
@@ -72,4 +72,4 @@ export const loneMoves: readonly Schedule[] = [
   recordsComeLate,
   viewsOvertakeRecords,
   unlocksMissTheLeaver,
-].map(withLoneLocks)
+].map(withCompactLocks)

@@ -10,17 +10,17 @@ import { ShardedMap } from '@holdfast/primitives/internal'
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { HeldLock } from '../holder/lock.ts'
 import type { SessionLocks } from '../holder/registry.ts'
-import { has } from '../model/flags.ts'
-import { canWriteValue } from '../model/lock-mode.ts'
 import {
-  keyOfLone,
-  type LoneLock,
+  type CompactLock,
+  keyOfCompact,
   mark,
   modeOf,
   type NumberedLock,
   onlyAttempt,
   plainTerms,
-} from '../model/lone-lock.ts'
+} from '../model/compact-lock.ts'
+import { has } from '../model/flags.ts'
+import { canWriteValue } from '../model/lock-mode.ts'
 import type { Mastery } from '../model/view.ts'
 import type { Services } from '../services/services.ts'
 
@@ -28,8 +28,8 @@ export interface HolderHalf extends NumberedLock {
   mastery: Mastery
 }
 
-function isHolderHalf(lone: LoneLock): lone is HolderHalf {
-  return has(lone.terms, mark.holderHalf)
+function isHolderHalf(compact: CompactLock): compact is HolderHalf {
+  return has(compact.terms, mark.holderHalf)
 }
 
 export class HolderHalves {
@@ -44,7 +44,7 @@ export class HolderHalves {
     this.#holders = holders
   }
 
-  get(master: NodeId, number: number): LoneLock | undefined {
+  get(master: NodeId, number: number): CompactLock | undefined {
     const half = this.#byNumber.get(number)
     return half?.mastery.master === master ? half : undefined
   }
@@ -54,65 +54,71 @@ export class HolderHalves {
     return this.#byNumber.values()
   }
 
-  addClaim(session: SessionLocks, claim: LoneLock): void {
-    this.#holders.lone.add(session, claim)
+  addClaim(session: SessionLocks, claim: CompactLock): void {
+    this.#holders.compact.add(session, claim)
     this.size += 1
   }
 
   /** A lock that this node masters takes the place of its claim, or of the half with that number. */
-  settle(lone: LoneLock, number?: number): void {
+  settle(compact: CompactLock, number?: number): void {
     if (number !== undefined) this.#byNumber.delete(number)
-    this.#holders.lone.replace(lone)
+    this.#holders.compact.replace(compact)
     this.size -= 1
   }
 
-  /** The name of a lone lock has moved to that master. */
-  split(lone: LoneLock, number: number, mastery: Mastery): void {
+  /** The name of a compact lock has moved to that master. */
+  split(compact: CompactLock, number: number, mastery: Mastery): void {
     this.size += 1
-    this.confirm(lone, number, mastery)
+    this.confirm(compact, number, mastery)
   }
 
   /** That master has confirmed the claim. */
-  confirm(claim: LoneLock, number: number, mastery: Mastery): void {
+  confirm(claim: CompactLock, number: number, mastery: Mastery): void {
     const { name, common, session, lock, counter, since } = claim
     const terms = (claim.terms & plainTerms) | mark.holderHalf
     const half = { name, common, session, lock, terms, counter, since, number, mastery }
     this.#byNumber.set(number, half)
-    this.#holders.lone.replace(half)
+    this.#holders.compact.replace(half)
   }
 
   /** Forgets a claim or a half, and tells no master. */
-  drop(lone: LoneLock): void {
-    if (this.#holders.lone.isHeld(lone)) this.#holders.lone.remove(lone.session, lone.lock)
-    else this.#holders.lone.removeEnded()
-    if (isHolderHalf(lone)) this.#byNumber.delete(lone.number)
+  drop(compact: CompactLock): void {
+    if (this.#holders.compact.isHeld(compact))
+      this.#holders.compact.remove(compact.session, compact.lock)
+    else this.#holders.compact.removeEnded()
+    if (isHolderHalf(compact)) this.#byNumber.delete(compact.number)
     this.size -= 1
-    lone.session = 0
+    compact.session = 0
   }
 
   /** Unlocks at the end of the session. If the name moves meanwhile, nobody reports the lock, which ends it too. */
-  release(lone: LoneLock): void {
-    this.drop(lone)
-    if (!isHolderHalf(lone)) return
-    const { master, takenOver } = lone.mastery
-    const how = { ask: onlyAttempt, invalidate: canWriteValue(modeOf(lone)), ended: true }
-    this.#engine.send(master, { kind: 'unlock', lock: lone.number, takenOver, ...how })
+  release(compact: CompactLock): void {
+    this.drop(compact)
+    if (!isHolderHalf(compact)) return
+    const { master, takenOver } = compact.mastery
+    const how = { ask: onlyAttempt, invalidate: canWriteValue(modeOf(compact)), ended: true }
+    this.#engine.send(master, { kind: 'unlock', lock: compact.number, takenOver, ...how })
   }
 
   /** Leaves the lock of an ended session to `release`. */
-  unfold(lone: LoneLock): void {
-    if (!this.#holders.lone.isHeld(lone)) return
-    const { tree, isReclaiming } = this.toRecord(lone)
+  unfold(compact: CompactLock): void {
+    if (!this.#holders.compact.isHeld(compact)) return
+    const { tree, isReclaiming } = this.toRecord(compact)
     if (!isReclaiming && tree.unsent.size > 0) this.#holders.findMaster(tree)
   }
 
   /** Unfolds within a view change. Sends nothing, because `resume` does that. */
-  toRecord(lone: LoneLock): HeldLock {
-    const half = isHolderHalf(lone) ? lone : undefined
-    const held = this.#holders.lone.unfold(lone, keyOfLone(lone), half?.mastery, half?.number)
+  toRecord(compact: CompactLock): HeldLock {
+    const half = isHolderHalf(compact) ? compact : undefined
+    const held = this.#holders.compact.unfold(
+      compact,
+      keyOfCompact(compact),
+      half?.mastery,
+      half?.number,
+    )
     this.size -= 1
     this.#byNumber.delete(held.number)
-    lone.session = 0
+    compact.session = 0
     return held
   }
 }

@@ -7,7 +7,7 @@ import { outcomes, World } from '../harness/world.ts'
 const name = nameIndexedBy(3, 3)
 const resource = { space: 'test', name }
 
-/** The program has a lone lock at node 1. */
+/** The program has a compact lock at node 1. */
 function start(mode = 'EX', options = {}) {
   const steps: string[] = []
   const world = new World({ nodes: 3, onRoute: ({ step }) => steps.push(step), ...options })
@@ -53,7 +53,7 @@ test('a rebuilt lock keeps its token, and its name has lost the value', () => {
   replay(world, next, [entry])
   world.pass(1)
   world.activateAll(view)
-  expect(world.node(2).engine.describe()).toContain(' lone: ')
+  expect(world.node(2).engine.describe()).toContain(' compact: ')
   expect(world.ask(next)).toMatchObject([{ token: entry.token }])
   const reader = world.hold(world.session(3), name, 'NL', { useValue: true })
   expect(reader.completions[0].value.valid).toBe(false)

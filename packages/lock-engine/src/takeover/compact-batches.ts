@@ -6,11 +6,11 @@
  * `moved-trees.ts` does the same for single records.
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
-import type { HalfGroup } from '../lone/master-halves.ts'
-import { type LoneLock, plainTerms, type SharedFields } from '../model/lone-lock.ts'
+import type { HalfGroup } from '../compact/master-halves.ts'
+import { type CompactLock, plainTerms, type SharedFields } from '../model/compact-lock.ts'
 import { keyOf, type ResourceKey } from '../model/resource-key.ts'
 import type { Mastery } from '../model/view.ts'
-import { type LoneTransfer, loneBatchMax } from '../protocol/lone-transfer.ts'
+import { type CompactTransfer, compactBatchMax } from '../protocol/compact-transfer.ts'
 import { entryFor, type Transfer } from '../protocol/transfer.ts'
 import { wholeMs } from '../services/lock-times.ts'
 import type { Job } from '../services/long-work.ts'
@@ -21,7 +21,7 @@ import type { ViewChange } from './rule.ts'
 type Source = number | HalfGroup
 
 interface OpenBatch {
-  readonly record: LoneTransfer
+  readonly record: CompactTransfer
   readonly common: SharedFields
   characters: number
 }
@@ -29,7 +29,7 @@ interface OpenBatch {
 /** All batches of one view for one new master. */
 export interface Shipment {
   readonly mastery: Mastery
-  readonly records: LoneTransfer[]
+  readonly records: CompactTransfer[]
   /** The batches that have room left. */
   readonly open: Map<Source, OpenBatch[]>
   /** The names that notes have since taken from that master. */
@@ -39,7 +39,7 @@ export interface Shipment {
 /** A session may have a label for each lock, so the search for a fitting batch needs a bound. */
 const OPEN_MAX = 16
 
-export class LoneBatches {
+export class CompactBatches {
   readonly #tables: LockTables
   readonly #locksMax: number
   readonly #packing = new Map<NodeId, Shipment>()
@@ -47,7 +47,7 @@ export class LoneBatches {
 
   constructor(tables: LockTables) {
     this.#tables = tables
-    this.#locksMax = Math.min(loneBatchMax.locks, Math.ceil(tables.limits.portion / 4))
+    this.#locksMax = Math.min(compactBatchMax.locks, Math.ceil(tables.limits.portion / 4))
   }
 
   shipmentTo(mastery: Mastery): Shipment {
@@ -62,31 +62,35 @@ export class LoneBatches {
   add(
     to: Shipment,
     source: Source,
-    lone: LoneLock,
+    compact: CompactLock,
     { number, marks }: { number: number; marks: number },
   ): void {
-    const { common } = lone
+    const { common } = compact
     const open = to.open.get(source) ?? []
     let batch = open.find((one) => one.common === common)
     if (batch === undefined) {
-      batch = { record: this.#newRecord(to.mastery, source, lone), common, characters: 0 }
+      batch = { record: this.#newRecord(to.mastery, source, compact), common, characters: 0 }
       to.records.push(batch.record)
       to.open.set(source, open)
       if (open.push(batch) > OPEN_MAX) open.shift()
     }
     const { record } = batch
-    record.names.push(lone.name)
+    record.names.push(compact.name)
     record.numbers.push(number)
-    record.sessionLocks.push(lone.lock)
-    record.terms.push((lone.terms & plainTerms) | marks)
-    record.counters.push(lone.counter)
-    record.heldMs.push(wholeMs(this.#tables.now, lone.since))
-    batch.characters += lone.name.length
-    if (record.names.length === this.#locksMax || batch.characters >= loneBatchMax.characters)
+    record.sessionLocks.push(compact.lock)
+    record.terms.push((compact.terms & plainTerms) | marks)
+    record.counters.push(compact.counter)
+    record.heldMs.push(wholeMs(this.#tables.now, compact.since))
+    batch.characters += compact.name.length
+    if (record.names.length === this.#locksMax || batch.characters >= compactBatchMax.characters)
       open.splice(open.indexOf(batch), 1)
   }
 
-  #newRecord({ takenOver }: Mastery, source: Source, { session, common }: LoneLock): LoneTransfer {
+  #newRecord(
+    { takenOver }: Mastery,
+    source: Source,
+    { session, common }: CompactLock,
+  ): CompactTransfer {
     const { holders, view } = this.#tables
     const { space, era, label } = common
     const isReport = typeof source === 'number'
@@ -114,7 +118,7 @@ export class LoneBatches {
   }
 
   /** Adds the batches for other nodes, and the entries of earlier ones. Returns the batches for this node. */
-  *send(change: ViewChange, transfers: Transfer[]): Job<readonly LoneTransfer[]> {
+  *send(change: ViewChange, transfers: Transfer[]): Job<readonly CompactTransfer[]> {
     for (const shipment of this.#unanswered) yield* this.#reportNames(shipment, change, transfers) // L9
     const own = this.#packing.get(change.view.self)
     for (const [to, shipment] of this.#packing) {
@@ -152,6 +156,6 @@ export class LoneBatches {
   }
 }
 
-function* keysIn(records: readonly LoneTransfer[]): Iterable<ResourceKey> {
+function* keysIn(records: readonly CompactTransfer[]): Iterable<ResourceKey> {
   for (const { space, names } of records) for (const name of names) yield keyOf({ space, name })
 }

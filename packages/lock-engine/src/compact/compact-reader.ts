@@ -2,13 +2,13 @@ import { invariant } from '@holdfast/primitives/internal'
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import { type MasterCopy, Tree } from '../master/resource.ts'
+import { type CompactLock, keyOfCompact, unmastered } from '../model/compact-lock.ts'
 import { has } from '../model/flags.ts'
-import { keyOfLone, type LoneLock, unmastered } from '../model/lone-lock.ts'
 import { hasInName, nameOf, type ResourceKey } from '../model/resource-key.ts'
 import type { QueryFilter } from '../protocol/query-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
-import { masterCopyOf } from './lone-copy.ts'
-import type { LoneTable } from './lone-table.ts'
+import type { CompactTable } from './compact-table.ts'
+import { masterCopyOf } from './full-copy.ts'
 import { isMasterHalf, type MasterHalf, type MasterHalves } from './master-halves.ts'
 
 interface OtherTables {
@@ -17,22 +17,22 @@ interface OtherTables {
 }
 
 interface OwnTables {
-  readonly names: LoneTable
+  readonly names: CompactTable
   readonly masterHalves: MasterHalves
   readonly holderHalves: { readonly size: number }
 }
 
-/** A lone lock has no number between nodes. */
+/** A compact lock has no number between nodes. */
 const NO_NUMBER = 0
 
 /**
- * Reads uncontended locks in compact form (lone locks) for queries, reports and checks, without unfolding
+ * Reads compact locks for queries, reports and checks, without unfolding
  * them.
  */
-export class LoneReader {
+export class CompactReader {
   readonly #engine: Services & ClusterView
   readonly #tables: OtherTables
-  readonly #locks: LoneTable
+  readonly #locks: CompactTable
   readonly #own: OwnTables
 
   constructor(engine: Services & ClusterView, tables: OtherTables, own: OwnTables) {
@@ -43,15 +43,15 @@ export class LoneReader {
   }
 
   /** All names, with or without a lock. They may come and go meanwhile. */
-  get names(): Iterable<LoneLock> {
+  get names(): Iterable<CompactLock> {
     return this.#locks
   }
 
   /** False for a name without a lock, an unreported half, and a lock that only waits for its turn to be freed. */
-  isGranted(lone: LoneLock): boolean {
-    return isMasterHalf(lone)
-      ? lone.group.state === 'held' || lone.group.state === 'stranded'
-      : this.#tables.holders.lone.isHeld(lone)
+  isGranted(compact: CompactLock): boolean {
+    return isMasterHalf(compact)
+      ? compact.group.state === 'held' || compact.group.state === 'stranded'
+      : this.#tables.holders.compact.isHeld(compact)
   }
 
   /** As `find`, for the locks that are master's halves at the time of this call. */
@@ -67,15 +67,17 @@ export class LoneReader {
 
   *#copiesOf(lists: readonly (readonly MasterHalf[])[]): Iterable<MasterCopy | undefined> {
     for (const halves of lists)
-      for (const half of halves) yield this.findAgain(copyOfLone(this.#engine, half))
+      for (const half of halves) yield this.findAgain(copyOfCompact(this.#engine, half))
   }
 
-  locks(): readonly LoneLock[] {
-    return [...this.#tables.holders.registry.sessions.values()].flatMap(({ lone }) => lone.each())
+  locks(): readonly CompactLock[] {
+    return [...this.#tables.holders.registry.sessions.values()].flatMap(({ compact }) =>
+      compact.each(),
+    )
   }
 
   /**
-   * Iterates over the lone locks of a node or session, tolerating concurrent changes. Yields `undefined` for
+   * Iterates over the compact locks of a node or session, tolerating concurrent changes. Yields `undefined` for
    * a step without a result. Includes locks unfolded since the scan began: their copies have a `serial` above
    * `newest`.
    */
@@ -89,9 +91,9 @@ export class LoneReader {
     const entries = session === undefined ? sessions.values() : [sessions.get(session)]
     for (const entry of entries) {
       // Lists the locks of one session at a time, because a list of all would take too long.
-      const lone = entry?.lone.each() ?? []
+      const compact = entry?.compact.each() ?? []
       const full = [...(entry?.locks.values() ?? [])]
-      for (const lock of lone) yield this.#copyOf(lock)
+      for (const lock of compact) yield this.#copyOf(lock)
       for (const { number } of full) {
         const copy = this.#tables.masters.copies.get(self, number)
         yield copy !== undefined && copy.serial > newest ? copy : undefined
@@ -100,32 +102,32 @@ export class LoneReader {
   }
 
   /**
-   * Finds the lone locks whose full names contain these bytes. Yields `undefined` for a step without a
+   * Finds the compact locks whose full names contain these bytes. Yields `undefined` for a step without a
    * result.
    */
   *search(bytes: string): Generator<MasterCopy | undefined, void> {
-    for (const lone of this.#locks) {
-      const isSought = hasInName({ space: lone.common.space, name: lone.name }, bytes)
-      const isFound = isSought && this.isGranted(lone)
-      yield isFound ? copyOfLone(this.#engine, lone) : undefined
+    for (const compact of this.#locks) {
+      const isSought = hasInName({ space: compact.common.space, name: compact.name }, bytes)
+      const isFound = isSought && this.isGranted(compact)
+      yield isFound ? copyOfCompact(this.#engine, compact) : undefined
     }
   }
 
   /** The lock as its master would keep it. If the lock was unfolded meanwhile, the master's own copy. */
-  #copyOf(lone: LoneLock): MasterCopy | undefined {
-    if (has(lone.terms, unmastered)) return undefined
-    if (this.#tables.holders.lone.isHeld(lone)) return copyOfLone(this.#engine, lone)
-    return this.#unfolded(lone.session, lone.lock)
+  #copyOf(compact: CompactLock): MasterCopy | undefined {
+    if (has(compact.terms, unmastered)) return undefined
+    if (this.#tables.holders.compact.isHeld(compact)) return copyOfCompact(this.#engine, compact)
+    return this.#unfolded(compact.session, compact.lock)
   }
 
   copyAt(key: ResourceKey): MasterCopy | undefined {
     const { space, name, path } = nameOf(key)
-    const lone = path === undefined ? this.#locks.get(space, name) : undefined
-    const isHeld = lone !== undefined && this.isGranted(lone)
-    return isHeld ? copyOfLone(this.#engine, lone) : undefined
+    const compact = path === undefined ? this.#locks.get(space, name) : undefined
+    const isHeld = compact !== undefined && this.isGranted(compact)
+    return isHeld ? copyOfCompact(this.#engine, compact) : undefined
   }
 
-  /** For the copy of a lone lock: that copy while the lock is lone, and the master's own copy once it is unfolded. */
+  /** For the copy of a compact lock: that copy while the lock is compact, and the master's own copy once it is unfolded. */
   findAgain(copy: MasterCopy): MasterCopy | undefined {
     const { holder, lock, session, sessionLock } = copy
     if (lock !== NO_NUMBER) return undefined
@@ -144,38 +146,41 @@ export class LoneReader {
     return full && masters.copies.get(this.#engine.view.self, full.number)
   }
 
-  /** Checks L1, and that each session finds its lone locks. Throws `InvariantViolation`. */
+  /** Checks L1, and that each session finds its compact locks. Throws `InvariantViolation`. */
   check(): void {
     const { holders, masters } = this.#tables
     let held = 0
-    for (const lone of this.#locks) {
-      const key = keyOfLone(lone)
+    for (const compact of this.#locks) {
+      const key = keyOfCompact(compact)
       const isDouble = masters.trees.get(key) !== undefined || holders.registry.trees.has(key)
-      invariant(!isDouble, 'a name has a lone lock or rows in other tables, never both')
-      if (lone.session === 0) continue
+      invariant(!isDouble, 'a name has a compact lock or rows in other tables, never both')
+      if (compact.session === 0) continue
       held += 1
-      if (isMasterHalf(lone)) {
+      if (isMasterHalf(compact)) {
         invariant(
-          lone.group.halves.get(lone.number) === lone,
+          compact.group.halves.get(compact.number) === compact,
           "a master's half is found by its route",
         )
         continue
       }
-      const isEnded = !holders.registry.sessions.has(lone.session)
-      invariant(isEnded || holders.lone.isHeld(lone), 'a lone lock is found by its session')
+      const isEnded = !holders.registry.sessions.has(compact.session)
+      invariant(
+        isEnded || holders.compact.isHeld(compact),
+        'a compact lock is found by its session',
+      )
     }
     const { masterHalves, holderHalves } = this.#own
     invariant(
-      held + holderHalves.size === holders.lone.count + masterHalves.size,
-      'the count of lone locks is right',
+      held + holderHalves.size === holders.compact.count + masterHalves.size,
+      'the count of compact locks is right',
     )
   }
 }
 
-/** Shows a lone lock as its master would keep it, for code that only reads. No table has this copy. */
-function copyOfLone(engine: ClusterView, lone: LoneLock): MasterCopy {
-  const { counter, common } = lone
+/** Shows a compact lock as its master would keep it, for code that only reads. No table has this copy. */
+function copyOfCompact(engine: ClusterView, compact: CompactLock): MasterCopy {
+  const { counter, common } = compact
   const { takenOver, entryAt } = common
-  const fields = { key: keyOfLone(lone), takenOver, counter, entryAt }
-  return masterCopyOf(engine, lone, new Tree(fields, { last: 0 }).root, NO_NUMBER)
+  const fields = { key: keyOfCompact(compact), takenOver, counter, entryAt }
+  return masterCopyOf(engine, compact, new Tree(fields, { last: 0 }).root, NO_NUMBER)
 }

@@ -10,25 +10,25 @@
  */
 import type { NodeId } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
-import { writersOf } from '../lone/lone-copy.ts'
-import type { LoneLocks } from '../lone/lone-locks.ts'
-import { type HalfOwner, isMasterHalf, isUnreported } from '../lone/master-halves.ts'
-import { has, traits } from '../model/flags.ts'
+import type { CompactLocks } from '../compact/compact-locks.ts'
+import { writersOf } from '../compact/full-copy.ts'
+import { type HalfOwner, isMasterHalf, isUnreported } from '../compact/master-halves.ts'
 import {
+  type CompactLock,
   handoverMarks,
-  keyOfLone,
-  type LoneLock,
+  keyOfCompact,
   mark,
   modeOf,
   type NumberedLock,
   onlyAttempt,
   reportedNumberOf,
   type SharedFields,
-  tokenOfLone,
-  valueOfLone,
-} from '../model/lone-lock.ts'
+  tokenOfCompact,
+  valueOfCompact,
+} from '../model/compact-lock.ts'
+import { has, traits } from '../model/flags.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
-import type { LoneTransfer } from '../protocol/lone-transfer.ts'
+import type { CompactTransfer } from '../protocol/compact-transfer.ts'
 import type { LockRecord, TransferRecord } from '../protocol/transfer.ts'
 import { wholeMs } from '../services/lock-times.ts'
 import type { CurrentTakeovers } from './current-takeovers.ts'
@@ -36,7 +36,7 @@ import type { LockTables } from './lock-tables.ts'
 import type { MasterTakeover } from './master-takeover.ts'
 
 interface ArrivalTables extends LockTables {
-  readonly lone: LoneLocks
+  readonly compact: CompactLocks
   readonly takeover: { readonly current: CurrentTakeovers; readonly master: MasterTakeover }
 }
 
@@ -47,9 +47,9 @@ const NO_NODE = 0
 export function acceptBatch(
   tables: ArrivalTables,
   from: NodeId,
-  batch: LoneTransfer,
+  batch: CompactTransfer,
 ): readonly TransferRecord[] {
-  const { lone: table, takeover, view } = tables
+  const { compact: table, takeover, view } = tables
   const { space, era, takenOver, label, names } = batch
   const entryAt = takenOver === view.epoch ? view.self : NO_NODE
   const common = table.names.share({ space, era, takenOver, entryAt, label })
@@ -57,18 +57,18 @@ export function acceptBatch(
   const taken: ResourceKey[] = []
   let owner: HalfOwner | undefined
   for (let at = 0; at < names.length; at += 1) {
-    const lone = lockAt(tables, batch, at, common)
-    const key = keyOfLone(lone)
+    const compact = lockAt(tables, batch, at, common)
+    const key = keyOfCompact(compact)
     if (!takeover.current.isAwaited(key, takenOver)) continue
     owner ??= ownerOf(tables, batch)
-    const known = table.names.get(space, lone.name)
+    const known = table.names.get(space, compact.name)
     if (known === undefined && isUnknown(tables, key)) {
-      place(tables, lone, owner)
+      place(tables, compact, owner)
       tables.directory.forget(key) // L1
       taken.push(key)
-    } else if (known !== undefined && isCounterpart(tables, known, lone, batch))
-      join(tables, known, lone, owner)
-    else records.push(...expand(tables, lone, batch)) // L7
+    } else if (known !== undefined && isCounterpart(tables, known, compact, batch))
+      join(tables, known, compact, owner)
+    else records.push(...expand(tables, compact, batch)) // L7
   }
   if (taken[0] !== undefined)
     tables.observe({ kind: 'taken-over', key: taken[0], count: taken.length })
@@ -78,7 +78,7 @@ export function acceptBatch(
 
 function lockAt(
   { now }: ArrivalTables,
-  batch: LoneTransfer,
+  batch: CompactTransfer,
   at: number,
   common: SharedFields,
 ): NumberedLock {
@@ -94,7 +94,7 @@ function lockAt(
   }
 }
 
-function ownerOf({ masters }: ArrivalTables, batch: LoneTransfer): HalfOwner {
+function ownerOf({ masters }: ArrivalTables, batch: CompactTransfer): HalfOwner {
   const { holder, session, route, isReport, takenOver } = batch
   const { routes } = masters.copies
   // Only the holder ends a route, so only its own word may begin one.
@@ -105,74 +105,86 @@ function ownerOf({ masters }: ArrivalTables, batch: LoneTransfer): HalfOwner {
   return { key, holder, session, route, state }
 }
 
-function isUnknown({ lone, masters, holders, takeover }: ArrivalTables, key: ResourceKey): boolean {
-  const hasRows = masters.trees.get(key) !== undefined || holders.lone.hasFullLocksOn(key)
+function isUnknown(
+  { compact, masters, holders, takeover }: ArrivalTables,
+  key: ResourceKey,
+): boolean {
+  const hasRows = masters.trees.get(key) !== undefined || holders.compact.hasFullLocksOn(key)
   return (
-    lone.isOn && !hasRows && !masters.placeholders.has(key) && !takeover.master.written.has(key)
+    compact.isOn && !hasRows && !masters.placeholders.has(key) && !takeover.master.written.has(key)
   )
 }
 
 /** True if one is the report of a lock, and the other its handover. */
 function isCounterpart(
   { view }: ArrivalTables,
-  known: LoneLock,
-  lone: NumberedLock,
-  batch: LoneTransfer,
+  known: CompactLock,
+  compact: NumberedLock,
+  batch: CompactTransfer,
 ): boolean {
   const holder = isMasterHalf(known) ? known.group.holder : view.self
   const isSameLock =
     holder === batch.holder &&
-    known.session === lone.session &&
-    reportedNumberOf(known) === lone.number
+    known.session === compact.session &&
+    reportedNumberOf(known) === compact.number
   const lacksIt = batch.isReport ? isUnreported(known) : !has(known.terms, mark.handedOver)
   return isSameLock && lacksIt && known.common.takenOver === batch.takenOver
 }
 
-function join(tables: ArrivalTables, known: LoneLock, lone: NumberedLock, owner: HalfOwner): void {
+function join(
+  tables: ArrivalTables,
+  known: CompactLock,
+  compact: NumberedLock,
+  owner: HalfOwner,
+): void {
   if (isMasterHalf(known) && isUnreported(known)) {
-    lone.terms |= known.terms & handoverMarks
-    tables.lone.masterHalves.remove(known)
-    place(tables, lone, owner)
-  } else known.terms |= lone.terms & handoverMarks
+    compact.terms |= known.terms & handoverMarks
+    tables.compact.masterHalves.remove(known)
+    place(tables, compact, owner)
+  } else known.terms |= compact.terms & handoverMarks
 }
 
-function place({ lone: table, view }: ArrivalTables, lone: NumberedLock, owner: HalfOwner): void {
+function place(
+  { compact: table, view }: ArrivalTables,
+  compact: NumberedLock,
+  owner: HalfOwner,
+): void {
   if (owner.holder === view.self && owner.state === 'held') {
-    table.names.put(lone)
-    table.holderHalves.settle(lone, lone.number)
-  } else table.masterHalves.bind(lone, owner, lone.number)
+    table.names.put(compact)
+    table.holderHalves.settle(compact, compact.number)
+  } else table.masterHalves.bind(compact, owner, compact.number)
 }
 
 function* expand(
   tables: ArrivalTables,
-  lone: NumberedLock,
-  batch: LoneTransfer,
+  compact: NumberedLock,
+  batch: CompactTransfer,
 ): Iterable<TransferRecord> {
   const { holder, session, route, takenOver, label } = batch
-  const { holderHalves } = tables.lone
-  const key = keyOfLone(lone)
-  tables.lone.unfoldKey(key)
-  if (has(lone.terms, mark.handedOver)) {
-    const writers = writersOf(lone, { holder, route }, lone.number)
-    yield { kind: 'value', key, takenOver, value: valueOfLone(lone), writers }
+  const { holderHalves } = tables.compact
+  const key = keyOfCompact(compact)
+  tables.compact.unfoldKey(key)
+  if (has(compact.terms, mark.handedOver)) {
+    const writers = writersOf(compact, { holder, route }, compact.number)
+    yield { kind: 'value', key, takenOver, value: valueOfCompact(compact), writers }
   }
   if (!batch.isReport) return
   // A node's messages to itself unfold no half.
-  const own = holder === tables.view.self ? holderHalves.get(holder, lone.number) : undefined
+  const own = holder === tables.view.self ? holderHalves.get(holder, compact.number) : undefined
   if (own !== undefined) holderHalves.toRecord(own)
   yield defined<LockRecord>({
     kind: 'lock',
     key,
     takenOver,
-    lock: lone.number,
+    lock: compact.number,
     ask: onlyAttempt,
     session,
-    sessionLock: lone.lock,
-    flags: lone.terms & traits,
+    sessionLock: compact.lock,
+    flags: compact.terms & traits,
     label,
-    granted: modeOf(lone),
-    heldMs: wholeMs(tables.now, lone.since),
-    token: tokenOfLone(lone),
+    granted: modeOf(compact),
+    heldMs: wholeMs(tables.now, compact.since),
+    token: tokenOfCompact(compact),
     known: 0,
     route,
   })

@@ -7,9 +7,9 @@
  */
 import type { NodeId } from '@holdfast/primitives'
 import { Fifo } from '@holdfast/primitives/internal'
-import { isMasterHalf } from '../lone/master-halves.ts'
+import { isMasterHalf } from '../compact/master-halves.ts'
+import { type CompactLock, keyOfCompact, mark, modeOf } from '../model/compact-lock.ts'
 import { eraOf } from '../model/fencing-tokens.ts'
-import { keyOfLone, type LoneLock, mark, modeOf } from '../model/lone-lock.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import type { Mastery } from '../model/view.ts'
 import {
@@ -31,14 +31,14 @@ export const visitsPerRecord = 48
 /** The claims that go to one node. */
 interface Batch {
   readonly to: NodeId
-  readonly claims: LoneLock[]
+  readonly claims: CompactLock[]
   readonly keys: ResourceKey[]
 }
 
-export class LoneClaims {
+export class CompactClaims {
   readonly #tables: ReclaimTables
   readonly #session: number
-  readonly #unsent = new Fifo<LoneLock>()
+  readonly #unsent = new Fifo<CompactLock>()
   /** By the number of the first lock. */
   readonly #sent = new Map<number, Batch>()
 
@@ -55,7 +55,7 @@ export class LoneClaims {
     return this.#unsent.length > 0 && this.#sent.size < windowMax
   }
 
-  add(claim: LoneLock): void {
+  add(claim: CompactLock): void {
     this.#unsent.push(claim)
   }
 
@@ -67,14 +67,14 @@ export class LoneClaims {
 
   /** Sends one chunk of the claims to their directory nodes. */
   sendSome(): void {
-    const { limits, lone, view } = this.#tables
+    const { limits, compact, view } = this.#tables
     const batches = new Map<NodeId, Batch>()
     const count = Math.min(batchLocksMax, Math.ceil(limits.portion / 4), this.#unsent.length)
     for (let taken = 0, characters = 0; taken < count && characters < charactersMax; taken += 1) {
-      const claim = this.#unsent.take() as LoneLock
+      const claim = this.#unsent.take() as CompactLock
       if (claim.session === 0) continue
-      const key = keyOfLone(claim)
-      const isHere = lone.names.get(claim.common.space, claim.name) !== undefined
+      const key = keyOfCompact(claim)
+      const isHere = compact.names.get(claim.common.space, claim.name) !== undefined
       addTo(batches, isHere ? view.self : this.#tables.directoryOf(key), claim, key)
       characters += key.length
     }
@@ -132,42 +132,47 @@ export class LoneClaims {
     for (const next of redirected.values()) this.#send(next)
   }
 
-  #onRebound(claim: LoneLock, number: number, mastery: Mastery): void {
-    const { lone, view } = this.#tables
+  #onRebound(claim: CompactLock, number: number, mastery: Mastery): void {
+    const { compact, view } = this.#tables
     if (mastery.master !== view.self) {
-      lone.holderHalves.confirm(claim, number, mastery)
+      compact.holderHalves.confirm(claim, number, mastery)
       return
     }
     // The session is back at its master, so the halves join.
-    const half = lone.names.get(claim.common.space, claim.name)
+    const half = compact.names.get(claim.common.space, claim.name)
     if (half === undefined || !isMasterHalf(half)) this.#unfold(claim)
-    else lone.holderHalves.settle(lone.masterHalves.unbind(half))
+    else compact.holderHalves.settle(compact.masterHalves.unbind(half))
   }
 
-  /** Makes the claim a lone lock of this node. Returns false if its name needs a tree. */
-  #takeOver(claim: LoneLock, key: ResourceKey, entryAt: NodeId): boolean {
-    const { lone, masters, holders, directory, takeover, view } = this.#tables
+  /** Makes the claim a compact lock of this node. Returns false if its name needs a tree. */
+  #takeOver(claim: CompactLock, key: ResourceKey, entryAt: NodeId): boolean {
+    const { compact, masters, holders, directory, takeover, view } = this.#tables
     const { space, era, label } = claim.common
-    const isKnown = (lone.names.get(space, claim.name) ?? masters.trees.get(key)) !== undefined
+    const isKnown = (compact.names.get(space, claim.name) ?? masters.trees.get(key)) !== undefined
     if (isKnown || !takeover.current.isAwaited(key, view.epoch)) return false // E5
-    if (holders.lone.hasFullLocksOn(key) || masters.placeholders.has(key)) return false
+    if (holders.compact.hasFullLocksOn(key) || masters.placeholders.has(key)) return false
     if (era >= eraOf(view)) return false
-    claim.common = lone.names.share({ space, era, takenOver: view.epoch, entryAt, label })
+    claim.common = compact.names.share({ space, era, takenOver: view.epoch, entryAt, label })
     claim.terms = (claim.terms & ~mark.claimed) | mark.rebuilt
     if (takeover.master.hasAllValues) claim.terms |= mark.intact
-    lone.holderHalves.settle(claim)
-    lone.names.put(claim)
+    compact.holderHalves.settle(claim)
+    compact.names.put(claim)
     if (entryAt === view.self) directory.forget(key)
     return true
   }
 
-  #unfold(claim: LoneLock): void {
-    this.#tables.lone.unfold(claim)
+  #unfold(claim: CompactLock): void {
+    this.#tables.compact.unfold(claim)
     this.#tables.countVisits(visitsPerRecord)
   }
 }
 
-function addTo(batches: Map<NodeId, Batch>, to: NodeId, claim: LoneLock, key: ResourceKey): void {
+function addTo(
+  batches: Map<NodeId, Batch>,
+  to: NodeId,
+  claim: CompactLock,
+  key: ResourceKey,
+): void {
   const batch = batches.get(to) ?? { to, claims: [], keys: [] }
   batches.set(to, batch)
   batch.claims.push(claim)

@@ -1,5 +1,5 @@
 /**
- * The lone locks whose sessions are not at their master. Each *master's half* stands for a resource
+ * The compact locks whose sessions are not at their master. Each *master's half* stands for a resource
  * with one copy, and unfolds into exactly that. `holder-halves.ts` has the other side.
  *
  * Invariant L4: a half ends when its copy would: at its unlock, at the sweep of its route, or when a view
@@ -9,11 +9,11 @@ import type { NodeId } from '@holdfast/primitives'
 import { ShardedMap } from '@holdfast/primitives/internal'
 import type { MasterCopy } from '../master/resource.ts'
 import type { KnownRoute } from '../master/routes.ts'
+import { type CompactLock, compactWith, mark, type NumberedLock } from '../model/compact-lock.ts'
 import { has } from '../model/flags.ts'
-import { type LoneLock, loneWith, mark, type NumberedLock } from '../model/lone-lock.ts'
 import type { Route } from '../model/route.ts'
 import type { Job } from '../services/long-work.ts'
-import type { LoneTable } from './lone-table.ts'
+import type { CompactTable } from './compact-table.ts'
 
 export interface MasterHalf extends NumberedLock {
   readonly group: HalfGroup
@@ -39,23 +39,23 @@ export interface HalfGroup extends Required<HalfOwner> {
   readonly halves: ShardedMap<number, MasterHalf>
 }
 
-export function isMasterHalf(lone: LoneLock): lone is MasterHalf {
-  return has(lone.terms, mark.masterHalf)
+export function isMasterHalf(compact: CompactLock): compact is MasterHalf {
+  return has(compact.terms, mark.masterHalf)
 }
 
-export function isUnreported(lone: LoneLock): boolean {
-  return isMasterHalf(lone) && lone.group.state === 'unreported'
+export function isUnreported(compact: CompactLock): boolean {
+  return isMasterHalf(compact) && compact.group.state === 'unreported'
 }
 
 export class MasterHalves {
   readonly groups: Map<HalfOwner['key'], HalfGroup> = new Map()
   size = 0
-  readonly #names: LoneTable
+  readonly #names: CompactTable
   readonly #self: () => NodeId
   /** By holder and number, for the messages of other members. */
   readonly #byHolder = new Map<NodeId, ShardedMap<number, MasterHalf>>()
 
-  constructor(names: LoneTable, self: () => NodeId) {
+  constructor(names: CompactTable, self: () => NodeId) {
     this.#names = names
     this.#self = self
   }
@@ -65,16 +65,16 @@ export class MasterHalves {
   }
 
   /** Gives this route a lock that no session of this node has. */
-  bind(lone: LoneLock, to: HalfOwner, number: number): void {
-    if (isMasterHalf(lone)) this.remove(lone)
+  bind(compact: CompactLock, to: HalfOwner, number: number): void {
+    if (isMasterHalf(compact)) this.remove(compact)
     const { key, holder, session } = to
     const group: HalfGroup = this.groups.get(key) ?? {
       state: 'held',
       ...to,
       halves: new ShardedMap(),
     }
-    const { name, common, lock, counter, since } = lone
-    const terms = lone.terms | mark.masterHalf
+    const { name, common, lock, counter, since } = compact
+    const terms = compact.terms | mark.masterHalf
     const half = { name, common, session, lock, terms, counter, since, number, group }
     this.groups.set(key, group)
     group.halves.set(number, half)
@@ -85,12 +85,12 @@ export class MasterHalves {
     this.#byHolder.get(holder)?.set(number, half)
   }
 
-  /** Replaces the half by an ordinary lone lock. The caller gives that to a session, or frees it. */
-  unbind(half: MasterHalf): LoneLock {
-    const lone = loneWith(half, half.terms & ~mark.masterHalf)
+  /** Replaces the half by a plain compact lock. The caller gives that to a session, or frees it. */
+  unbind(half: MasterHalf): CompactLock {
+    const compact = compactWith(half, half.terms & ~mark.masterHalf)
     this.remove(half)
-    this.#names.put(lone)
-    return lone
+    this.#names.put(compact)
+    return compact
   }
 
   remove(half: MasterHalf): void {

@@ -9,7 +9,7 @@ import { outcomes, World } from '../harness/world.ts'
 /** Without node 1 it goes to node 3. */
 const name = namesIndexed('test', [[[2, 3], 3]]).next().value
 
-/** The program has a lone lock at node 1. */
+/** The program has a compact lock at node 1. */
 function start(options = {}, mode: 'EX' | 'NL' = 'EX') {
   const world = new World({ nodes: 3, ...options })
   const first = routed(world, 1)
@@ -97,7 +97,7 @@ describe.each([true, false])('with loneLocks: %s', (loneLocks) => {
       world.pass(1)
       world.checkInvariants()
       const tables = world.running.map(({ engine }) => engine.describe()).join()
-      expect([' lone: ', ' open: '].map((form) => tables.includes(form))).toEqual([
+      expect([' compact: ', ' open: '].map((form) => tables.includes(form))).toEqual([
         loneLocks,
         !loneLocks,
       ])

@@ -8,13 +8,13 @@ import { emptyValue } from './value-block.ts'
 import type { EngineView } from './view.ts'
 
 /**
- * An uncontended lock in compact form (lone lock): the only lock on its resource. This one object replaces
+ * A compact lock: the only lock on its resource. This one object replaces
  * the holder's lock, the master copy, the resource and the directory entry. Session 0 marks an idle name
  * without a lock.
  *
  * Avoid adding fields: each costs 8 bytes, and a node may have millions of these objects.
  */
-export interface LoneLock {
+export interface CompactLock {
   readonly name: string
   common: SharedFields
   session: number
@@ -27,7 +27,7 @@ export interface LoneLock {
   since: Instant
 }
 
-/** The fields that many lone locks have in common. They share one such object. */
+/** The fields that many compact locks have in common. They share one such object. */
 export interface SharedFields {
   readonly space: string
   /** The era in which the latest token was issued. */
@@ -39,7 +39,7 @@ export interface SharedFields {
   readonly label: string | undefined
 }
 
-/** The number of the attempt at which the request of a lone lock counts as granted. */
+/** The number of the attempt at which the request of a compact lock counts as granted. */
 export const onlyAttempt = 1
 
 const rankBits = 7
@@ -69,32 +69,32 @@ export const handoverMarks: number = mark.handedOver | mark.intact
 export const transferredTerms: number = plainTerms | handoverMarks
 
 /** A compact lock that another node knows, or knew. */
-export interface NumberedLock extends LoneLock {
+export interface NumberedLock extends CompactLock {
   /** The holder's number, which names the lock between nodes. */
   readonly number: number
 }
 
 /** A lock keeps its number when its holder takes the name over, because the old master's handover uses it. */
-export function reportedNumberOf(lone: LoneLock): number | undefined {
-  return has(lone.terms, mark.rebuilt) ? (lone as Partial<NumberedLock>).number : undefined
+export function reportedNumberOf(compact: CompactLock): number | undefined {
+  return has(compact.terms, mark.rebuilt) ? (compact as Partial<NumberedLock>).number : undefined
 }
 
 /** A lost value is what `survivingValue` decides for one lock that has never used the value block. */
-export function valueOfLone(lone: LoneLock): ValueBlock {
-  if (!has(lone.terms, mark.rebuilt) || has(lone.terms, mark.intact)) return emptyValue
-  return { ...emptyValue, sequence: canWriteValue(modeOf(lone)) ? 0 : 1, valid: false }
+export function valueOfCompact(compact: CompactLock): ValueBlock {
+  if (!has(compact.terms, mark.rebuilt) || has(compact.terms, mark.intact)) return emptyValue
+  return { ...emptyValue, sequence: canWriteValue(modeOf(compact)) ? 0 : 1, valid: false }
 }
 
 /** The marks of a lock that is not in the table of names. */
 export const unmastered: number = mark.claimed | mark.holderHalf
 
-/** The fields of a lone lock, in the order that gives all such objects one hidden class. */
-export function loneWith(lone: LoneLock, terms: number): LoneLock {
-  const { name, common, session, lock, counter, since } = lone
+/** The fields of a compact lock, in the order that gives all such objects one hidden class. */
+export function compactWith(compact: CompactLock, terms: number): CompactLock {
+  const { name, common, session, lock, counter, since } = compact
   return { name, common, session, lock, terms, counter, since }
 }
 
-export function keyOfLone({ name, common }: LoneLock): ResourceKey {
+export function keyOfCompact({ name, common }: CompactLock): ResourceKey {
   return keyOf({ space: common.space, name })
 }
 
@@ -103,23 +103,23 @@ export function packModeAndFlags(mode: LockMode, notify: boolean, alone: boolean
 }
 
 /** Tokens of a newer view are above all others, so the counter begins again in each view. */
-export function counterOf(view: EngineView, { counter, common }: LoneLock): number {
+export function counterOf(view: EngineView, { counter, common }: CompactLock): number {
   return common.era === eraOf(view) ? counter : 0
 }
 
-export function modeOf({ terms }: LoneLock): LockMode {
+export function modeOf({ terms }: CompactLock): LockMode {
   return lockModes[terms & rankBits] ?? 'NL'
 }
 
-export function isNotified({ terms }: LoneLock): boolean {
+export function isNotified({ terms }: CompactLock): boolean {
   return has(terms, flag.notify)
 }
 
-export function isAlone({ terms }: LoneLock): boolean {
+export function isAlone({ terms }: CompactLock): boolean {
   return has(terms, flag.alone)
 }
 
 /** The token of the current grant; `undefined` in a mode that cannot write. */
-export function tokenOfLone(lone: LoneLock): bigint | undefined {
-  return canWrite(modeOf(lone)) ? tokenOf(lone.common.era, lone.counter) : undefined
+export function tokenOfCompact(compact: CompactLock): bigint | undefined {
+  return canWrite(modeOf(compact)) ? tokenOf(compact.common.era, compact.counter) : undefined
 }

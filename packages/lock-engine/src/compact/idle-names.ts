@@ -1,10 +1,10 @@
-/** Retires the names whose lone locks have been freed. */
+/** Retires the names whose compact locks have been freed. */
 import type { Instant } from '@holdfast/primitives'
 import type { Directory } from '../directory/directory.ts'
 import type { HolderTable } from '../holder/holder-table.ts'
 import type { MasterServices } from '../master/master-services.ts'
-import { counterOf, keyOfLone, type LoneLock } from '../model/lone-lock.ts'
-import type { LoneTable } from './lone-table.ts'
+import { type CompactLock, counterOf, keyOfCompact } from '../model/compact-lock.ts'
+import type { CompactTable } from './compact-table.ts'
 
 /** The pause between scans of all names while too many are idle, ms. */
 const PRESSURE_SCAN_PAUSE_MS = 250
@@ -15,10 +15,10 @@ interface OtherTables {
 }
 
 interface OwnTables {
-  readonly names: LoneTable
+  readonly names: CompactTable
   readonly masterHalves: { readonly size: number }
   readonly holderHalves: { readonly size: number }
-  isClosed(lone: LoneLock): boolean
+  isClosed(compact: CompactLock): boolean
 }
 
 export class IdleNames {
@@ -38,16 +38,16 @@ export class IdleNames {
    * Names that are used once would fill the heap, and their own directory node gets them back without a message. Not for
    * `freeNow`: to get a name back costs more than its whole synchronous pair.
    */
-  retireIfSurplus(lone: LoneLock): void {
+  retireIfSurplus(compact: CompactLock): void {
     const { view, limits } = this.#engine
     const hasManyIdle = this.#idleCount() > limits.portion
-    const isIndexedHere = lone.common.entryAt === view.self && this.#engine.isOpen
-    if (hasManyIdle && isIndexedHere) this.#retire(lone)
+    const isIndexedHere = compact.common.entryAt === view.self && this.#engine.isOpen
+    if (hasManyIdle && isIndexedHere) this.#retire(compact)
   }
 
   #idleCount(): number {
     const { names, holderHalves, masterHalves } = this.#own
-    return names.size - this.#tables.holders.lone.count + holderHalves.size - masterHalves.size
+    return names.size - this.#tables.holders.compact.count + holderHalves.size - masterHalves.size
   }
 
   deadline(): Instant | undefined {
@@ -70,9 +70,9 @@ export class IdleNames {
   *#retireIdle(): Generator<void, void> {
     const { capacity, limits } = this.#engine
     const idleMs = capacity.hasTooManyIdle(this.#idleCount()) ? 0 : limits.idleMs
-    for (const lone of this.#own.names) {
-      const isDue = lone.session === 0 && this.#engine.now - lone.since >= idleMs
-      if (isDue && !this.#own.isClosed(lone)) this.#retire(lone) // L6
+    for (const compact of this.#own.names) {
+      const isDue = compact.session === 0 && this.#engine.now - compact.since >= idleMs
+      if (isDue && !this.#own.isClosed(compact)) this.#retire(compact) // L6
       // Yield only after the check, because the object may be replaced during the pause.
       yield
     }
@@ -84,11 +84,11 @@ export class IdleNames {
    * Has the directory node forget the name. If the message is lost, the directory node learns it at the next
    * lookup.
    */
-  #retire(lone: LoneLock): void {
-    const key = keyOfLone(lone)
-    const counter = counterOf(this.#engine.view, lone)
+  #retire(compact: CompactLock): void {
+    const key = keyOfCompact(compact)
+    const counter = counterOf(this.#engine.view, compact)
     const directory = this.#engine.directoryOf(key)
-    this.#own.names.remove(lone)
+    this.#own.names.remove(compact)
     // A reclaim may come before the directory node has the message, so this node keeps the counter, too (E3).
     this.#tables.directory.noteCounter(counter)
     if (directory !== this.#engine.view.self)

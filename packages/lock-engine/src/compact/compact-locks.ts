@@ -5,7 +5,7 @@
  * always granted.
  *
  * Only plain requests and unlocks are handled here. Before any other operation on the lock or its name, the
- * lock is *unfolded* into the rows that an ordinary request would have created in the other tables (*folding*
+ * lock is *expanded* into the rows that an ordinary request would have created in the other tables (*compacting*
  * is the reverse). So the locking rules are implemented only once.
  *
  * Invariants:
@@ -14,8 +14,8 @@
  *   one.
  * - L2: This node masters every name in the table. A name leaves it when a view moves it, and its lock is
  *   reported to the new master (`../takeover/compact-takeover.ts`).
- * - L3: Fencing tokens keep increasing, because folding and unfolding carry the name's counter along.
- * - L6: A name that was taken over grants nothing until that takeover has opened: it unfolds into a closed
+ * - L3: Fencing tokens keep increasing, because compacting and expanding carry the name's counter along.
+ * - L6: A name that was taken over grants nothing until that takeover has opened: it expands into a closed
  *   tree, even without a lock, and is not retired. Other locks on it may still be reported or reclaimed.
  */
 
@@ -85,8 +85,8 @@ export class CompactLocks {
   readonly masterHalves: MasterHalves
   readonly holderHalves: HolderHalves
   readonly idle: IdleNames
-  /** The takeover sets this while it sends the entries of names, so that it misses no name that unfolds. */
-  onUnfold: ((compact: CompactLock) => void) | undefined
+  /** The takeover sets this while it sends the entries of names, so that it misses no name that expands. */
+  onExpand: ((compact: CompactLock) => void) | undefined
   readonly #engine: MasterServices
   readonly #tables: CompactTables
   readonly #holder: CompactIndex
@@ -114,8 +114,8 @@ export class CompactLocks {
       this.idle.retireIfSurplus(compact)
       return { kind: 'completion', call: call.call, lock: call.lock, outcome: 'unlocked' }
     }
-    if (compact !== undefined) this.unfold(compact)
-    else if (locks !== undefined && 'resource' in call) this.#unfoldFor(locks, call)
+    if (compact !== undefined) this.expand(compact)
+    else if (locks !== undefined && 'resource' in call) this.#expandFor(locks, call)
     return undefined
   }
 
@@ -124,14 +124,14 @@ export class CompactLocks {
     return compact && grantOf(call.call, compact)
   }
 
-  /** Unfolds the compact lock that a call conflicts with, or that is to be its parent. */
-  #unfoldFor(
+  /** Expands the compact lock that a call conflicts with, or that is to be its parent. */
+  #expandFor(
     locks: CompactOfSession,
     { resource, parent }: Extract<LockCall, { resource: unknown }>,
   ): void {
     const above = parent === undefined ? undefined : locks.get(parent)
-    if (above !== undefined) this.unfold(above)
-    else if (parent === undefined && resource !== undefined) this.#unfoldName(resource)
+    if (above !== undefined) this.expand(above)
+    else if (parent === undefined && resource !== undefined) this.#expandName(resource)
   }
 
   /** Grants a lock without any message, if the resource has no other lock and no waiting call. */
@@ -139,17 +139,17 @@ export class CompactLocks {
     const { resource, lock, mode, notify, alone, label } = request
     const known = this.names.get(resource.space, resource.name)
     if (known !== undefined && (known.session !== 0 || (known.terms & mark.rebuilt) !== 0)) {
-      this.unfold(known)
+      this.expand(known)
       return undefined
     }
     const entry = this.#holder.admit(session, lock)
     // The slow path reports the error.
     if (entry === undefined) return undefined
-    const compact = known ?? this.#fold(resource, label)
+    const compact = known ?? this.#compact(resource, label)
     if (compact === undefined) return undefined
     const { view } = this.#engine
     if (canWrite(mode) && !hasTokenLeft(view, counterOf(view, compact))) {
-      this.unfold(compact)
+      this.expand(compact)
       return undefined
     }
     if (compact.common.label !== label)
@@ -241,10 +241,10 @@ export class CompactLocks {
     return true
   }
 
-  // --- folding and unfolding ----------------------------------------------------------------------
+  // --- compacting and expanding -------------------------------------------------------------------
 
   /** Makes the object for a name without locks. This node masters the name already, or no node does. */
-  #fold(resource: ResourceName, label: string | undefined): CompactLock | undefined {
+  #compact(resource: ResourceName, label: string | undefined): CompactLock | undefined {
     if (!this.isOn || nameError(resource) !== undefined) return undefined
     const { masters, directory, activity } = this.#tables
     const key = keyOf(resource)
@@ -252,7 +252,7 @@ export class CompactLocks {
     if (this.#engine.attributesOf(key).mastering === 'hash') return undefined
     if (masters.placeholders.has(key)) return undefined
     const root = masters.trees.get(key)
-    const full = root && !masters.passes.has(root) ? masters.trees.fold(key) : undefined
+    const full = root && !masters.passes.has(root) ? masters.trees.compact(key) : undefined
     const counter = full?.counter ?? (root ? undefined : directory.counterOfNew(key))
     if (counter === undefined) return undefined
     directory.forget(key)
@@ -297,46 +297,46 @@ export class CompactLocks {
     return true
   }
 
-  /** Unfolds the name or the half that a message of another node refers to. */
-  unfoldNamedIn(from: NodeId, message: LockMessage): void {
-    if ('key' in message) this.unfoldKey(rootOf(message.key))
+  /** Expands the name or the half that a message of another node refers to. */
+  expandNamedIn(from: NodeId, message: LockMessage): void {
+    if ('key' in message) this.expandKey(rootOf(message.key))
     else if (message.kind === 'blocking' || FIRST_TO_MASTER.has(message.kind)) {
       const halves = message.kind === 'blocking' ? this.holderHalves : this.masterHalves
       const half = halves.get(from, message.lock)
-      if (half !== undefined) this.unfold(half)
+      if (half !== undefined) this.expand(half)
     }
   }
 
-  unfoldKey(root: ResourceKey): void {
-    if (this.names.size > 0) this.#unfoldName(nameOf(root))
+  expandKey(root: ResourceKey): void {
+    if (this.names.size > 0) this.#expandName(nameOf(root))
   }
 
-  #unfoldName({ space, name }: ResourceName): void {
+  #expandName({ space, name }: ResourceName): void {
     const compact = this.names.get(space, name)
-    if (compact !== undefined) this.unfold(compact)
+    if (compact !== undefined) this.expand(compact)
   }
 
-  /** Unfolds one lock of a session, if it is a compact lock. */
-  unfoldOne(session: number, lock: number): void {
+  /** Expands one lock of a session, if it is a compact lock. */
+  expandOne(session: number, lock: number): void {
     const compact = this.#holder.of(session)?.get(lock)
-    if (compact !== undefined) this.unfold(compact)
+    if (compact !== undefined) this.expand(compact)
   }
 
   /** Makes the rows that the object stands for. The session gets no event. */
-  unfold(compact: CompactLock): void {
+  expand(compact: CompactLock): void {
     if (has(compact.terms, unmastered)) {
-      this.unfoldKey(keyOfCompact(compact)) // L1
-      this.holderHalves.unfold(compact)
+      this.expandKey(keyOfCompact(compact)) // L1
+      this.holderHalves.expand(compact)
     }
     // A lock that has ended does not wait for its turn to be freed.
-    else if (this.freeIfEnded(compact)) this.unfoldKey(keyOfCompact(compact))
-    else this.#unfoldMastered(compact)
+    else if (this.freeIfEnded(compact)) this.expandKey(keyOfCompact(compact))
+    else this.#expandMastered(compact)
   }
 
-  #unfoldMastered(compact: CompactLock): void {
-    this.onUnfold?.(compact)
+  #expandMastered(compact: CompactLock): void {
+    this.onExpand?.(compact)
     // A newer view may come before the takeover has sent that entry. Then the master table has to send it.
-    const entryAt = this.onUnfold === undefined ? compact.common.entryAt : undefined
+    const entryAt = this.onExpand === undefined ? compact.common.entryAt : undefined
     this.names.remove(compact)
     const { masters, directory } = this.#tables
     const { takenOver } = compact.common
@@ -347,25 +347,25 @@ export class CompactLocks {
       ? masters.trees.takeOver(key, takenOver, counter)
       : masters.trees.restore({ key, takenOver, entryAt, counter })
     directory.index(key, { master: self, takenOver })
-    const writers = compact.session === 0 ? [] : this.#unfoldLock(compact, tree)
+    const writers = compact.session === 0 ? [] : this.#expandLock(compact, tree)
     if (tree.state === 'closed' && has(compact.terms, mark.handedOver))
       this.#tables.noteHandedOver(tree.root, valueOfCompact(compact), writers)
   }
 
   /** Returns the lock as a handover would name it. */
-  #unfoldLock(compact: CompactLock, tree: Tree): WriterRecord[] {
+  #expandLock(compact: CompactLock, tree: Tree): WriterRecord[] {
     const { masters } = this.#tables
     const { key, takenOver } = tree
     const half = isMasterHalf(compact) ? compact : undefined
     if (half !== undefined) this.masterHalves.remove(half)
     if (half?.group.state === 'unreported') return writersOf(half, half.group, half.number) // L8
     const mastery = { master: this.#engine.view.self, takenOver }
-    const { number } = half ?? this.#holder.unfold(compact, key, mastery, reportedNumberOf(compact))
+    const { number } = half ?? this.#holder.expand(compact, key, mastery, reportedNumberOf(compact))
     const copy = masterCopyOf(this.#engine, compact, masters.trees.resourceIn(tree, key), number)
     if (tree.state === 'closed') this.#tables.noteRebuilt(copy)
     const route = typeof half?.group.key === 'object' ? half.group.key : undefined
     if (half?.group.state === 'stranded') masters.copies.addStranded(copy, route)
-    else masters.addUnfolded(copy)
+    else masters.addExpanded(copy)
     return writersOf(compact, copy, number)
   }
 }

@@ -25,10 +25,7 @@ interface OwnTables {
 /** A compact lock has no number between nodes. */
 const NO_NUMBER = 0
 
-/**
- * Reads compact locks for queries, reports and checks, without unfolding
- * them.
- */
+/** Reads compact locks for queries, reports and checks, without expanding them. */
 export class CompactReader {
   readonly #engine: Services & ClusterView
   readonly #tables: OtherTables
@@ -78,7 +75,7 @@ export class CompactReader {
 
   /**
    * Iterates over the compact locks of a node or session, tolerating concurrent changes. Yields `undefined` for
-   * a step without a result. Includes locks unfolded since the scan began: their copies have a `serial` above
+   * a step without a result. Includes locks expanded since the scan began: their copies have a `serial` above
    * `newest`.
    */
   *find(
@@ -113,11 +110,11 @@ export class CompactReader {
     }
   }
 
-  /** The lock as its master would keep it. If the lock was unfolded meanwhile, the master's own copy. */
+  /** The lock as its master would keep it. If the lock was expanded meanwhile, the master's own copy. */
   #copyOf(compact: CompactLock): MasterCopy | undefined {
     if (has(compact.terms, unmastered)) return undefined
     if (this.#tables.holders.compact.isHeld(compact)) return copyOfCompact(this.#engine, compact)
-    return this.#unfolded(compact.session, compact.lock)
+    return this.#expanded(compact.session, compact.lock)
   }
 
   copyAt(key: ResourceKey): MasterCopy | undefined {
@@ -127,7 +124,7 @@ export class CompactReader {
     return isHeld ? copyOfCompact(this.#engine, compact) : undefined
   }
 
-  /** For the copy of a compact lock: that copy while the lock is compact, and the master's own copy once it is unfolded. */
+  /** For the copy of a compact lock: that copy while the lock is compact, and the master's own copy once it is expanded. */
   findAgain(copy: MasterCopy): MasterCopy | undefined {
     const { holder, lock, session, sessionLock } = copy
     if (lock !== NO_NUMBER) return undefined
@@ -140,7 +137,7 @@ export class CompactReader {
     return undefined
   }
 
-  #unfolded(session: number, sessionLock: number): MasterCopy | undefined {
+  #expanded(session: number, sessionLock: number): MasterCopy | undefined {
     const { holders, masters } = this.#tables
     const full = holders.registry.lockOf(session, sessionLock)
     return full && masters.copies.get(this.#engine.view.self, full.number)

@@ -7,10 +7,7 @@ import type { EngineView } from '../model/view.ts'
 /** Bounds the cache of shared objects. Otherwise lockspaces that are used once would leak memory. */
 const COMMONS_MAX = 4_096
 
-/**
- * All compact locks of one node, by resource name. Each session also indexes
- * its own.
- */
+/** All compact locks of one node, by resource name. Each session also indexes its own. */
 export class CompactTable {
   /** By lockspace and name. So a lookup does not have to build a key. */
   readonly #spaces = new Map<string, ShardedMap<string, CompactLock>>()

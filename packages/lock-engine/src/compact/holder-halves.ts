@@ -1,8 +1,8 @@
 /**
  * The compact locks that only their session has: claims, and *holder's halves* of locks that another node
- * masters. Each unfolds into the record that an ordinary reclaim would have left.
+ * masters. Each expands into the record that an ordinary reclaim would have left.
  *
- * Invariant L5: a half unfolds before a call or a message concerns it. When a view moves its name, it is
+ * Invariant L5: a half expands before a call or a message concerns it. When a view moves its name, it is
  * reported like any lock. Otherwise the new master could grant it again.
  */
 import type { NodeId } from '@holdfast/primitives'
@@ -49,7 +49,7 @@ export class HolderHalves {
     return half?.mastery.master === master ? half : undefined
   }
 
-  /** The caller may drop or unfold halves while it iterates. */
+  /** The caller may drop or expand halves while it iterates. */
   all(): Iterable<HolderHalf> {
     return this.#byNumber.values()
   }
@@ -101,16 +101,16 @@ export class HolderHalves {
   }
 
   /** Leaves the lock of an ended session to `release`. */
-  unfold(compact: CompactLock): void {
+  expand(compact: CompactLock): void {
     if (!this.#holders.compact.isHeld(compact)) return
     const { tree, isReclaiming } = this.toRecord(compact)
     if (!isReclaiming && tree.unsent.size > 0) this.#holders.findMaster(tree)
   }
 
-  /** Unfolds within a view change. Sends nothing, because `resume` does that. */
+  /** Expands within a view change. Sends nothing, because `resume` does that. */
   toRecord(compact: CompactLock): HeldLock {
     const half = isHolderHalf(compact) ? compact : undefined
-    const held = this.#holders.compact.unfold(
+    const held = this.#holders.compact.expand(
       compact,
       keyOfCompact(compact),
       half?.mastery,

@@ -1,6 +1,6 @@
 /**
  * The compact locks whose sessions are not at their master. Each *master's half* stands for a resource
- * with one copy, and unfolds into exactly that. `holder-halves.ts` has the other side.
+ * with one copy, and expands into exactly that. `holder-halves.ts` has the other side.
  *
  * Invariant L4: a half ends when its copy would: at its unlock, at the sweep of its route, or when a view
  * without its holder is active. Freed earlier, it could be granted while its client is still reclaiming it.

@@ -17,24 +17,23 @@
  * here.
  *
  * Most locks need no message at all: `session-inputs.ts` first offers each call to `compact/`, the fast path for
- * compact locks. This file expands (*unfolds*) a compact lock before handling a
- * message about its name, and offers `appointed` to `compact/`, too. The modules make
- * these synchronous calls:
+ * uncontended locks. This file expands a compact lock before handling a message about its name, and offers
+ * `appointed` to `compact/`, too. The modules make these synchronous calls:
  *
  *     holder       ──► master        is this node the master? (`masteryOf`)
  *                  ──► queries       the master of this lock has replied (`onAnswered`)
  *     directory    ──► master        is this node the master? Become the master; serve this lookup as a request
  *     master       ──► deadlock      watch this lock
  *                  ──► remastering   a node has used that tree
- *     compact      ──► holder        add, remove, fold and unfold a lock (`CompactIndex`); read the sessions
+ *     compact      ──► holder        add, remove, compact and expand a lock (`CompactIndex`); read the sessions
  *                  ──► master        remove a tree, or restore it with its copy; read the copies
  *                  ──► directory     may this node master the name? Add or delete its entry; record its token counter
  *                  ──► remastering   do other nodes use this name?
- *                  ──► takeover      this name unfolds (`onUnfold`), only while entries are being sent
+ *                  ──► takeover      this name expands (`onExpand`), only while entries are being sent
  *     reclaim      ──► holder        create or drop the records of a session; `onReclaimed`, `onGone`
  *                  ──► master        rebind a copy, or free it; `takeover/` accepts it in a closed tree
  *                  ──► directory     who masters this name? Take it over
- *                  ──► compact       unfold this lock, or this name
+ *                  ──► compact       expand this lock, or this name
  *     deadlock     ──► master        read the queues; deny the victim
  *                  ──► holder        read the pending calls
  *     spaces       ──► holder        take the locks that keep a lockspace open; read and free the locks of a session
@@ -45,7 +44,7 @@
  *     remastering  ──► master        count the locks of a tree
  *     saved        ──► holder        read the locks; request a saved lock again; `restoreGrant`
  *                  ──► master        read the copies; `restoreGrant`
- *                  ──► compact       unfold this lock
+ *                  ──► compact       expand this lock
  *     takeover     ──► each module   rewrite the tables, or announce the view (`takeover-steps.ts`)
  *
  * Only `takeover/` writes to the locks of another table. Through the shared `services/`, a table sends
@@ -174,7 +173,7 @@ class Engine implements LockEngine {
   #onReceived(from: NodeId, epoch: Epoch, message: unknown): void {
     const { view, compact, search, queries, now } = this.#tables
     if (isLockMessage(message)) {
-      compact.unfoldNamedIn(from, message)
+      compact.expandNamedIn(from, message)
       const isAppointed = message.kind === 'appointed' && epoch === view.epoch
       if (!isAppointed || !compact.takeAppointed(from, message))
         dispatch(this.#tables, { from, epoch, message })

@@ -36,7 +36,7 @@ export class ReservedLocks {
 
   claimOf(session: number, number: number, space: string): string | undefined {
     const { compact, holders } = this.#tables
-    compact.unfoldOne(session, number)
+    compact.expandOne(session, number)
     const lock = holders.registry.lockOf(session, number)
     if (lock?.granted === undefined || lock.isReclaiming || lock.unlock !== undefined)
       return undefined
@@ -60,7 +60,7 @@ export class ReservedLocks {
     const { compact, holders } = this.#tables
     const name = this.#nameOf(session, number)
     if (name === undefined) return undefined
-    compact.unfoldOne(session, number)
+    compact.expandOne(session, number)
     const lock = holders.registry.lockOf(session, number)
     if (lock?.granted === undefined || lock.unlock !== undefined) return { name }
     const text = backingClaimOf(lock, lock.granted, name)
@@ -134,7 +134,7 @@ export class ReservedLocks {
 
   #place(key: ResourceKey): void {
     const { masters, compact } = this.#tables
-    compact.unfoldKey(rootOf(key))
+    compact.expandKey(rootOf(key))
     const tree = masters.trees.treeOf(key)
     if (tree?.state === 'open') masters.placeholders.place(masters.trees.resourceIn(tree, key))
   }

@@ -123,7 +123,7 @@ export class SessionInputs {
   }
 
   #revoke(session: number, locks: readonly number[]): void {
-    for (const lock of locks) this.#tables.compact.unfoldOne(session, lock)
+    for (const lock of locks) this.#tables.compact.expandOne(session, lock)
     this.#tables.holders.calls.revoke(session, locks)
   }
 

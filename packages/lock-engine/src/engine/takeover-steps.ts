@@ -127,7 +127,7 @@ export class TakeoverSteps {
       takeover.holder.onAdopterEnded(from, record.adopted)
     if (record.kind === 'entry' && record.master !== view.self) {
       // A compact lock has no entry at its own node. It gets one now, so that an outdated report cannot count (L1).
-      compact.unfoldKey(key)
+      compact.expandKey(key)
       takeover.directory.accept(key, record, record.toldIn)
     } else if (record.kind === 'entry' && from === view.self) {
       // This node masters the name, and is its directory node from now on (D2).
@@ -137,7 +137,7 @@ export class TakeoverSteps {
       // learn of that tree (D1).
       this.#tables.send(from, { kind: 'taken', key, takenOver })
     } else if (takeover.current.isAwaited(key, takenOver)) {
-      compact.unfoldKey(rootOf(key)) // L7
+      compact.expandKey(rootOf(key)) // L7
       const root = takeover.master.accept(from, record)
       if (root !== undefined) directory.index(root, { master: view.self, takenOver })
     }

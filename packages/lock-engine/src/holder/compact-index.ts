@@ -1,6 +1,5 @@
 /**
- * The holder's index of compact locks. `compact/` modifies the holder table
- * only through this class.
+ * The holder's index of compact locks. `compact/` modifies the holder table only through this class.
  */
 import type { NodeId } from '@holdfast/primitives'
 import type { NumberMap } from '@holdfast/primitives/internal'
@@ -86,7 +85,7 @@ export class CompactIndex {
     this.#registry.compactCount -= 1
   }
 
-  // --- folding and unfolding ----------------------------------------------------------------------
+  // --- compacting and expanding -------------------------------------------------------------------
 
   hasFullLocksOn(root: ResourceKey): boolean {
     return this.#registry.trees.has(root)
@@ -110,7 +109,7 @@ export class CompactIndex {
   }
 
   /** Replaces a held compact lock by the lock that an ordinary request would have made. Without a master it is yet to be reclaimed. */
-  unfold(
+  expand(
     compact: CompactLock,
     key: ResourceKey,
     mastery: Mastery | undefined,

@@ -50,7 +50,7 @@ export class Tree {
   counter: number
   /** The directory node that knows this master. */
   entryAt: NodeId | undefined
-  /** The view in which this node was appointed, or unfolded the name. 0 after a takeover. */
+  /** The view in which this node was appointed, or expanded the name. 0 after a takeover. */
   madeIn: Epoch = 0
   /** Some user's lockspace is mastered by hash. */
   byHash = false

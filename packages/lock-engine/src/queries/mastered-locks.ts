@@ -64,7 +64,7 @@ export class MasteredLocks {
   }
 
   *#findAll(filter: QueryFilter, walk: LockWalk): Generator<MasterCopy | undefined, void> {
-    // An unfolded compact lock gets a new copy. So leave out copies that are newer than this search.
+    // An expanded compact lock gets a new copy. So leave out copies that are newer than this search.
     const newest = this.masters.trees.newestSerial
     const halves = this.#compact.findHalves(filter)
     for (const resource of this.masters.trees.resources) {
@@ -85,7 +85,7 @@ export class MasteredLocks {
   }
 
   /**
-   * Reads compact locks first, because one may be unfolded meanwhile. Does not snapshot them, so an abandoned
+   * Reads compact locks first, because one may be expanded meanwhile. Does not snapshot them, so an abandoned
    * scan costs little.
    */
   *#findChosen(filter: QueryFilter, walk: LockWalk): Generator<MasterCopy | undefined, void> {

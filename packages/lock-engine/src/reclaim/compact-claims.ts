@@ -1,6 +1,6 @@
 /**
  * Reclaims the plain locks of one session in batches, and keeps them compact. A *claim* is such a lock until a
- * master has confirmed it. A claim that cannot stay compact unfolds, and `holder-reclaims.ts` reclaims it.
+ * master has confirmed it. A claim that cannot stay compact expands, and `holder-reclaims.ts` reclaims it.
  *
  * Invariant E5: this node masters a name for a claim only while the view's takeover has not opened, and only if
  * it knows nothing else of the name. Another holder's reclaim may overtake the appointment, and create the tree.
@@ -88,7 +88,7 @@ export class CompactClaims {
     const session = this.#session
     const own = holders.registry.routes.get(session)
     if (own === undefined) {
-      for (const claim of claims) this.#unfold(claim)
+      for (const claim of claims) this.#expand(claim)
       return
     }
     own.isKnown = true
@@ -116,7 +116,7 @@ export class CompactClaims {
     const taken: ResourceKey[] = []
     let mastery = { master: from, takenOver: 0 }
     batch.claims.forEach((claim, at) => {
-      // The claim was unfolded meanwhile.
+      // The claim was expanded meanwhile.
       if (claim.session === 0) return
       const [key, detail = 0] = [batch.keys[at] as ResourceKey, details[at]]
       if (verdicts[at] === verdict.elsewhere) addTo(redirected, detail, claim, key)
@@ -125,7 +125,7 @@ export class CompactClaims {
         this.#onRebound(claim, lock + at, mastery)
       } else if (verdicts[at] === verdict.appointed && this.#takeOver(claim, key, from))
         taken.push(key)
-      else this.#unfold(claim)
+      else this.#expand(claim)
     })
     if (taken[0] !== undefined)
       this.#tables.observe({ kind: 'taken-over', key: taken[0], count: taken.length })
@@ -140,7 +140,7 @@ export class CompactClaims {
     }
     // The session is back at its master, so the halves join.
     const half = compact.names.get(claim.common.space, claim.name)
-    if (half === undefined || !isMasterHalf(half)) this.#unfold(claim)
+    if (half === undefined || !isMasterHalf(half)) this.#expand(claim)
     else compact.holderHalves.settle(compact.masterHalves.unbind(half))
   }
 
@@ -161,8 +161,8 @@ export class CompactClaims {
     return true
   }
 
-  #unfold(claim: CompactLock): void {
-    this.#tables.compact.unfold(claim)
+  #expand(claim: CompactLock): void {
+    this.#tables.compact.expand(claim)
     this.#tables.countVisits(visitsPerRecord)
   }
 }

@@ -152,7 +152,7 @@ export class HolderReclaims {
       ...params
     } = entry
     const call = { ...params, kind: 'request', call: 0, noQueue: false, useValue: false } as const
-    if (entry.parent !== undefined) compact.unfoldOne(session, entry.parent)
+    if (entry.parent !== undefined) compact.expandOne(session, entry.parent)
     const parent = entry.parent === undefined ? undefined : locks.locks.get(entry.parent)
     const key =
       parent === undefined ? keyOfPath(entry.resource) : keyBelow(parent.key, entry.resource.name)
@@ -161,7 +161,7 @@ export class HolderReclaims {
       entryError(entry, locks, key) ??
       newLockError({ call, parent, attributes: widestAttributes }, false)
     if (error !== undefined) return error
-    compact.unfoldKey(rootOf(key))
+    compact.expandKey(rootOf(key))
     const [number, tree] = [holders.registry.nextNumber(), holders.registry.treeFor(rootOf(key))]
     const lock = newLock({ call, session, number, key, tree, parent, attributes })
     lock.granted = entry.mode

@@ -77,7 +77,7 @@ export class MasterReclaims {
     // The session ended or migrated again while its reclaim waited.
     if (route !== undefined && masters.copies.routes.of(from, session)?.isOutdated !== false) return
     const root = rootOf(key)
-    compact.unfoldKey(root)
+    compact.expandKey(root)
     const found = masters.trees.treeOf(root) ?? this.#find(root, reclaim)
     if ('kind' in found) this.#tables.send(from, found)
     else if (found.state === 'retiring') this.#tables.send(from, { kind: 'reclaim-gone', lock })

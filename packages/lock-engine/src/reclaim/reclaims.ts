@@ -77,7 +77,7 @@ export class Reclaims {
     const { session } = lock
     const route = masters.copies.routes.of(view.self, session)
     if (has(lock.terms, unmastered)) compact.holderHalves.drop(lock)
-    else if (route === undefined) compact.unfold(lock)
+    else if (route === undefined) compact.expand(lock)
     else {
       holders.compact.remove(session, lock.lock)
       const number = reportedNumberOf(lock) ?? holders.registry.nextNumber()

@@ -89,7 +89,7 @@ function* discard(tables: SessionTables, session: number, numbers: readonly numb
     // The locks of a session that has migrated belong to its new node.
     if (holders.getsEvents(session)) {
       const isFreed = compact.free(session, lock)
-      compact.unfoldOne(session, lock)
+      compact.expandOne(session, lock)
       const held = holders.registry.lockOf(session, lock)
       // The session gets `lost` before the completion of a pending call.
       if (held !== undefined || isFreed) tables.event(session, { kind: 'lost', lock })

@@ -3,7 +3,7 @@
  * come together, in either order, or alone.
  *
  * Invariants:
- * - L7: A name stays compact only while all that this node knows of it is one lock. Anything else unfolds it, and
+ * - L7: A name stays compact only while all that this node knows of it is one lock. Anything else expands it, and
  *   the batch counts as the records that it abbreviates. Otherwise a second holder's lock would be overwritten.
  * - L8: A handover alone is no lock. It waits for the holder's report or the client's reclaim, and ends at `open`.
  *   The holder may have unlocked meanwhile, and would never free it.
@@ -163,13 +163,13 @@ function* expand(
   const { holder, session, route, takenOver, label } = batch
   const { holderHalves } = tables.compact
   const key = keyOfCompact(compact)
-  tables.compact.unfoldKey(key)
+  tables.compact.expandKey(key)
   if (has(compact.terms, mark.handedOver)) {
     const writers = writersOf(compact, { holder, route }, compact.number)
     yield { kind: 'value', key, takenOver, value: valueOfCompact(compact), writers }
   }
   if (!batch.isReport) return
-  // A node's messages to itself unfold no half.
+  // A node's messages to itself expand no half.
   const own = holder === tables.view.self ? holderHalves.get(holder, compact.number) : undefined
   if (own !== undefined) holderHalves.toRecord(own)
   yield defined<LockRecord>({

@@ -28,7 +28,7 @@ export class CompactTakeover {
   readonly #table: CompactLocks
   /** True when the entries for the view before were not all sent. */
   #isBehind = false
-  /** Entries of locks that were unfolded before the scan reached them. */
+  /** Entries of locks that were expanded before the scan reached them. */
   #early: Transfer[] = []
 
   constructor(tables: LockTables & { readonly compact: CompactLocks }) {
@@ -41,23 +41,23 @@ export class CompactTakeover {
   *install(change: ViewChange): Job {
     const table = this.#table
     const { self: master } = change.view
-    this.#isBehind = table.onUnfold !== undefined
-    table.onUnfold = undefined
+    this.#isBehind = table.onExpand !== undefined
+    table.onExpand = undefined
     this.#early = []
     table.names.forgetShared()
     yield* table.masterHalves.strand(change.lost)
     for (const half of change.movesNothing ? [] : table.holderHalves.all())
       yield this.#report(half, change) // L5
     if (table.names.size === 0) return
-    for (const root of change.takenAway) table.unfoldKey(root)
+    for (const root of change.takenAway) table.expandKey(root)
     const mayMove = change.movesAllOf({ master, takenOver: table.names.newestTakeover })
     for (const compact of mayMove ? table.names : []) {
       if (change.movesAllOf({ master, takenOver: compact.common.takenOver }))
         this.#handOver(compact, change) // L2
       yield
     }
-    // The master table prepares its entries next. A lock that unfolds after that needs an entry of its own.
-    table.onUnfold = (compact) => {
+    // The master table prepares its entries next. A lock that expands after that needs an entry of its own.
+    table.onExpand = (compact) => {
       const entry = this.#entryOf(compact, change)
       if (entry !== undefined) this.#early.push(entry)
     }
@@ -91,7 +91,7 @@ export class CompactTakeover {
     const to = this.#shipmentFor(key, change)
     const isIdle = table.freeIfEnded(compact) || compact.session === 0
     if (to === undefined && !isIdle) {
-      table.unfold(compact)
+      table.expand(compact)
       return
     }
     table.names.remove(compact)
@@ -143,7 +143,7 @@ export class CompactTakeover {
       yield* this.#early.splice(0)
     }
     yield* this.#early.splice(0)
-    this.#table.onUnfold = undefined
+    this.#table.onExpand = undefined
     this.#isBehind = false
   }
 

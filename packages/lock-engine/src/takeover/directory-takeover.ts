@@ -60,7 +60,7 @@ export class DirectoryTakeover {
 
   /** The name may have become a compact lock while the lookup waited, and a compact lock has no entry (D1). */
   #lookUpAgain({ from, lookup }: WaitingLookup): void {
-    this.#compact.unfoldKey(rootOf(lookup.key))
+    this.#compact.expandKey(rootOf(lookup.key))
     this.#table.onLookup(from, lookup)
   }
 

@@ -355,15 +355,15 @@ describe('a change of view', () => {
   })
 })
 
-test('a compact lock that had no room in a page comes in the next one, also when it is unfolded meanwhile', () => {
+test('a compact lock that had no room in a page comes in the next one, also when it is expanded meanwhile', () => {
   const world = new World()
   const session = world.session(1)
   const names = Array.from({ length: 400 }, (_, at) => `${at}`.padEnd(250, 'x'))
   const locks = names.map((name) => world.request(session, name, 'EX'))
   world.settle()
-  const toUnfold = [[], locks]
+  const toExpand = [[], locks]
   const pages = pagesOf(world, session, { limit: 1_000 }, () => {
-    for (const lock of toUnfold.shift() ?? []) world.convert(lock, 'PR')
+    for (const lock of toExpand.shift() ?? []) world.convert(lock, 'PR')
   })
   expect([pages.length > 1, pages.flat().length]).toEqual([true, 400])
 })

@@ -72,7 +72,7 @@ export const compactMovePlants: readonly Bug[] = [
   {
     name: 'record-ignores-batch',
     file: 'packages/lock-engine/src/engine/takeover-steps.ts',
-    find: 'compact.unfoldKey(rootOf(key)) // L7',
+    find: 'compact.expandKey(rootOf(key)) // L7',
     replace: '',
     note: 'L7: a full record makes a tree beside the compact lock on its name',
     schedule: 'compact-rolling-restarts',

@@ -58,9 +58,9 @@ import type { Job } from '../services/long-work.ts'
 import { CompactReader } from './compact-reader.ts'
 import { CompactTable } from './compact-table.ts'
 import { masterCopyOf, writersOf } from './full-copy.ts'
-import { HolderHalves } from './holder-halves.ts'
+import { ProcessCopies } from './process-copies.ts'
 import { IdleNames } from './idle-names.ts'
-import { type HalfGroup, isMasterHalf, isUnreported, MasterHalves } from './master-halves.ts'
+import { type CopyGroup, isMasterCopy, isUnreported, CompactMasterCopies } from './master-copies.ts'
 
 /** What a holder may send about a granted lock that has no pending call. */
 const FIRST_TO_MASTER: ReadonlySet<string> = new Set(['convert', 'unlock', 'orphan'])
@@ -82,8 +82,8 @@ export interface CompactTables {
 export class CompactLocks {
   readonly names: CompactTable = new CompactTable()
   readonly reader: CompactReader
-  readonly masterHalves: MasterHalves
-  readonly holderHalves: HolderHalves
+  readonly masterCopies: CompactMasterCopies
+  readonly processCopies: ProcessCopies
   readonly idle: IdleNames
   /** The takeover sets this while it sends the entries of names, so that it misses no name that expands. */
   onExpand: ((compact: CompactLock) => void) | undefined
@@ -95,8 +95,8 @@ export class CompactLocks {
   constructor(engine: MasterServices, tables: CompactTables, isOn: boolean) {
     this.#engine = engine
     this.isOn = isOn
-    this.masterHalves = new MasterHalves(this.names, () => engine.view.self)
-    this.holderHalves = new HolderHalves(engine, tables.holders)
+    this.masterCopies = new CompactMasterCopies(this.names, () => engine.view.self)
+    this.processCopies = new ProcessCopies(engine, tables.holders)
     this.reader = new CompactReader(engine, tables, this)
     this.idle = new IdleNames(engine, tables, this)
     this.#tables = tables
@@ -213,21 +213,21 @@ export class CompactLocks {
     for (const lock of locks.scan()) {
       const compact = locks.get(lock)
       if (compact?.session === session && has(compact.terms, unmastered))
-        this.holderHalves.release(compact)
+        this.processCopies.release(compact)
       else if (compact?.session === session) this.freeIfEnded(compact)
       yield
     }
   }
 
-  /** Frees the halves that nobody has reclaimed from a route (L4). */
-  freeGroup(group: HalfGroup): void {
+  /** Frees the master copies that nobody has reclaimed from a route (L4). */
+  freeGroup(group: CopyGroup): void {
     group.state = 'freed'
-    this.#engine.begin(this.#freeHalves(group))
+    this.#engine.begin(this.#freeCopies(group))
   }
 
-  *#freeHalves({ halves }: HalfGroup): Job {
-    for (const half of halves.values()) {
-      this.freeIfEnded(half)
+  *#freeCopies({ copies }: CopyGroup): Job {
+    for (const copy of copies.values()) {
+      this.freeIfEnded(copy)
       yield
     }
   }
@@ -236,8 +236,8 @@ export class CompactLocks {
   freeIfEnded(compact: CompactLock): boolean {
     if (compact.session === 0 || this.reader.isGranted(compact) || isUnreported(compact))
       return false
-    if (!isMasterHalf(compact)) this.#holder.removeEnded()
-    this.#markIdle(isMasterHalf(compact) ? this.masterHalves.unbind(compact) : compact)
+    if (!isMasterCopy(compact)) this.#holder.removeEnded()
+    this.#markIdle(isMasterCopy(compact) ? this.masterCopies.unbind(compact) : compact)
     return true
   }
 
@@ -297,13 +297,13 @@ export class CompactLocks {
     return true
   }
 
-  /** Expands the name or the half that a message of another node refers to. */
+  /** Expands the name or the copy that a message of another node refers to. */
   expandNamedIn(from: NodeId, message: LockMessage): void {
     if ('key' in message) this.expandKey(rootOf(message.key))
     else if (message.kind === 'blocking' || FIRST_TO_MASTER.has(message.kind)) {
-      const halves = message.kind === 'blocking' ? this.holderHalves : this.masterHalves
-      const half = halves.get(from, message.lock)
-      if (half !== undefined) this.expand(half)
+      const copies = message.kind === 'blocking' ? this.processCopies : this.masterCopies
+      const copy = copies.get(from, message.lock)
+      if (copy !== undefined) this.expand(copy)
     }
   }
 
@@ -326,7 +326,7 @@ export class CompactLocks {
   expand(compact: CompactLock): void {
     if (has(compact.terms, unmastered)) {
       this.expandKey(keyOfCompact(compact)) // L1
-      this.holderHalves.expand(compact)
+      this.processCopies.expand(compact)
     }
     // A lock that has ended does not wait for its turn to be freed.
     else if (this.freeIfEnded(compact)) this.expandKey(keyOfCompact(compact))
@@ -356,17 +356,17 @@ export class CompactLocks {
   #expandLock(compact: CompactLock, tree: Tree): WriterRecord[] {
     const { masters } = this.#tables
     const { key, takenOver } = tree
-    const half = isMasterHalf(compact) ? compact : undefined
-    if (half !== undefined) this.masterHalves.remove(half)
-    if (half?.group.state === 'unreported') return writersOf(half, half.group, half.number) // L8
+    const copy = isMasterCopy(compact) ? compact : undefined
+    if (copy !== undefined) this.masterCopies.remove(copy)
+    if (copy?.group.state === 'unreported') return writersOf(copy, copy.group, copy.number) // L8
     const mastery = { master: this.#engine.view.self, takenOver }
-    const { number } = half ?? this.#holder.expand(compact, key, mastery, reportedNumberOf(compact))
-    const copy = masterCopyOf(this.#engine, compact, masters.trees.resourceIn(tree, key), number)
-    if (tree.state === 'closed') this.#tables.noteRebuilt(copy)
-    const route = typeof half?.group.key === 'object' ? half.group.key : undefined
-    if (half?.group.state === 'stranded') masters.copies.addStranded(copy, route)
-    else masters.addExpanded(copy)
-    return writersOf(compact, copy, number)
+    const { number } = copy ?? this.#holder.expand(compact, key, mastery, reportedNumberOf(compact))
+    const full = masterCopyOf(this.#engine, compact, masters.trees.resourceIn(tree, key), number)
+    if (tree.state === 'closed') this.#tables.noteRebuilt(full)
+    const route = typeof copy?.group.key === 'object' ? copy.group.key : undefined
+    if (copy?.group.state === 'stranded') masters.copies.addStranded(full, route)
+    else masters.addExpanded(full)
+    return writersOf(compact, full, number)
   }
 }
 

@@ -9,7 +9,7 @@ import type { QueryFilter } from '../protocol/query-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 import type { CompactTable } from './compact-table.ts'
 import { masterCopyOf } from './full-copy.ts'
-import { isMasterHalf, type MasterHalf, type MasterHalves } from './master-halves.ts'
+import { isMasterCopy, type CompactMasterCopy, type CompactMasterCopies } from './master-copies.ts'
 
 interface OtherTables {
   readonly holders: HolderTable
@@ -18,8 +18,8 @@ interface OtherTables {
 
 interface OwnTables {
   readonly names: CompactTable
-  readonly masterHalves: MasterHalves
-  readonly holderHalves: { readonly size: number }
+  readonly masterCopies: CompactMasterCopies
+  readonly processCopies: { readonly size: number }
 }
 
 /** A compact lock has no number between nodes. */
@@ -44,27 +44,27 @@ export class CompactReader {
     return this.#locks
   }
 
-  /** False for a name without a lock, an unreported half, and a lock that only waits for its turn to be freed. */
+  /** False for a name without a lock, an unreported copy, and a lock that only waits for its turn to be freed. */
   isGranted(compact: CompactLock): boolean {
-    return isMasterHalf(compact)
+    return isMasterCopy(compact)
       ? compact.group.state === 'held' || compact.group.state === 'stranded'
       : this.#tables.holders.compact.isHeld(compact)
   }
 
-  /** As `find`, for the locks that are master's halves at the time of this call. */
-  findHalves({
+  /** As `find`, for the locks that are compact master copies at the time of this call. */
+  findMasterCopies({
     holder,
     session,
   }: Pick<QueryFilter, 'holder' | 'session'>): Iterable<MasterCopy | undefined> {
-    const groups = [...this.#own.masterHalves.groups.values()].filter(
+    const groups = [...this.#own.masterCopies.groups.values()].filter(
       (one) => one.holder === (holder ?? one.holder) && one.session === (session ?? one.session),
     )
-    return this.#copiesOf(groups.map(({ halves }) => [...halves.values()]))
+    return this.#copiesOf(groups.map(({ copies }) => [...copies.values()]))
   }
 
-  *#copiesOf(lists: readonly (readonly MasterHalf[])[]): Iterable<MasterCopy | undefined> {
-    for (const halves of lists)
-      for (const half of halves) yield this.findAgain(copyOfCompact(this.#engine, half))
+  *#copiesOf(lists: readonly (readonly CompactMasterCopy[])[]): Iterable<MasterCopy | undefined> {
+    for (const copies of lists)
+      for (const copy of copies) yield this.findAgain(copyOfCompact(this.#engine, copy))
   }
 
   locks(): readonly CompactLock[] {
@@ -153,10 +153,10 @@ export class CompactReader {
       invariant(!isDouble, 'a name has a compact lock or rows in other tables, never both')
       if (compact.session === 0) continue
       held += 1
-      if (isMasterHalf(compact)) {
+      if (isMasterCopy(compact)) {
         invariant(
-          compact.group.halves.get(compact.number) === compact,
-          "a master's half is found by its route",
+          compact.group.copies.get(compact.number) === compact,
+          "a compact master copy is found by its route",
         )
         continue
       }
@@ -166,9 +166,9 @@ export class CompactReader {
         'a compact lock is found by its session',
       )
     }
-    const { masterHalves, holderHalves } = this.#own
+    const { masterCopies, processCopies } = this.#own
     invariant(
-      held + holderHalves.size === holders.compact.count + masterHalves.size,
+      held + processCopies.size === holders.compact.count + masterCopies.size,
       'the count of compact locks is right',
     )
   }

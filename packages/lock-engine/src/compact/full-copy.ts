@@ -15,7 +15,7 @@ import {
 import { canWriteValue } from '../model/lock-mode.ts'
 import type { WriterRecord } from '../protocol/transfer.ts'
 import type { ClusterView } from '../services/services.ts'
-import { type HalfOwner, isMasterHalf } from './master-halves.ts'
+import { type CopyOwner, isMasterCopy } from './master-copies.ts'
 
 /** Puts the copy among the granted locks of the resource. */
 export function masterCopyOf(
@@ -29,7 +29,7 @@ export function masterCopyOf(
   const fields = { lock, ask, session, sessionLock, flags, ...(label && { label }) }
   const copy = newCopy(
     resource,
-    isMasterHalf(compact) ? compact.group.holder : view.self,
+    isMasterCopy(compact) ? compact.group.holder : view.self,
     fields,
     since,
   )
@@ -37,7 +37,7 @@ export function masterCopyOf(
   copy.queue = 'granted'
   copy.granted = modeOf(compact)
   copy.token = tokenOfCompact(compact)
-  if (isMasterHalf(compact) && compact.group.state === 'stranded')
+  if (isMasterCopy(compact) && compact.group.state === 'stranded')
     noteSurvival(copy, { stranded: true })
   resource.insert(copy)
   return copy
@@ -46,7 +46,7 @@ export function masterCopyOf(
 /** The writers that the old master of this lock would have named in its `value` record. */
 export function writersOf(
   compact: CompactLock,
-  { holder, route }: Pick<HalfOwner, 'holder' | 'route'>,
+  { holder, route }: Pick<CopyOwner, 'holder' | 'route'>,
   lock: number,
 ): WriterRecord[] {
   const name = route && { name: { id: route.id, lock: compact.lock, call: 0 } }

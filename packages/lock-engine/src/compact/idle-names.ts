@@ -16,8 +16,8 @@ interface OtherTables {
 
 interface OwnTables {
   readonly names: CompactTable
-  readonly masterHalves: { readonly size: number }
-  readonly holderHalves: { readonly size: number }
+  readonly masterCopies: { readonly size: number }
+  readonly processCopies: { readonly size: number }
   isClosed(compact: CompactLock): boolean
 }
 
@@ -46,8 +46,8 @@ export class IdleNames {
   }
 
   #idleCount(): number {
-    const { names, holderHalves, masterHalves } = this.#own
-    return names.size - this.#tables.holders.compact.count + holderHalves.size - masterHalves.size
+    const { names, processCopies, masterCopies } = this.#own
+    return names.size - this.#tables.holders.compact.count + processCopies.size - masterCopies.size
   }
 
   deadline(): Instant | undefined {

@@ -156,7 +156,7 @@ class Engine implements LockEngine {
     holders.tick()
     search.tick(now)
     const full = Math.max(holders.registry.locks.size, masters.copies.size)
-    const warning = this.#sizeWarning.check(holders.compact.count + compact.masterHalves.size, full)
+    const warning = this.#sizeWarning.check(holders.compact.count + compact.masterCopies.size, full)
     if (warning !== undefined) this.#tables.observe(warning)
     // Remastering needs a new view, which would restart a recovery in progress.
     if (this.#tables.isOpen) this.#proposeMoves(now)
@@ -325,7 +325,7 @@ class Engine implements LockEngine {
   }
 
   get #mastersNoLock(): boolean {
-    return this.#tables.masters.copies.size + this.#tables.compact.masterHalves.size === 0
+    return this.#tables.masters.copies.size + this.#tables.compact.masterCopies.size === 0
   }
 
   get reserved(): LockEngine['reserved'] {
@@ -354,7 +354,7 @@ class Engine implements LockEngine {
 
   get hasOnlyOrphans(): boolean {
     const { holders, masters, compact } = this.#tables
-    return holders.isQuiet && compact.masterHalves.size === 0 && masters.copies.areAllOrphans
+    return holders.isQuiet && compact.masterCopies.size === 0 && masters.copies.areAllOrphans
   }
 
   get hasOrphans(): boolean {

@@ -296,7 +296,7 @@ export class Tables implements MasterServices, LockTables {
   get rowCount(): number {
     const { holders, masters, compact, directory } = this
     const names = masters.trees.size + compact.names.size + directory.entries.size
-    return holders.registry.locks.size + masters.copies.size + compact.holderHalves.size + names
+    return holders.registry.locks.size + masters.copies.size + compact.processCopies.size + names
   }
 }
 

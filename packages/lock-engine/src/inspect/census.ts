@@ -40,7 +40,7 @@ export function* takeCensus(tables: LockTables & { readonly compact: CompactLock
     waiters: 0,
     waitingSince: Number.POSITIVE_INFINITY,
     mastered: 0,
-    remote: compact.holderHalves.size,
+    remote: compact.processCopies.size,
     spaces: new Map(),
   }
   const walk = new LockWalk()

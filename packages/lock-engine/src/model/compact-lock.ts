@@ -44,7 +44,7 @@ export const onlyAttempt = 1
 
 const rankBits = 7
 
-type Mark = 'claimed' | 'rebuilt' | 'holderHalf' | 'masterHalf' | 'handedOver' | 'intact'
+type Mark = 'claimed' | 'rebuilt' | 'processCopy' | 'masterCopy' | 'handedOver' | 'intact'
 
 /** The bits of `terms` that a session failover or a takeover sets. See `../reclaim/README.md`. */
 export const mark: Readonly<Record<Mark, number>> = {
@@ -53,9 +53,9 @@ export const mark: Readonly<Record<Mark, number>> = {
   /** The name came by a takeover, without its token counter. Its value block is lost unless it is `intact`. */
   rebuilt: 1 << 25,
   /** Another node masters the name. Only the session has the object. */
-  holderHalf: 1 << 26,
+  processCopy: 1 << 26,
   /** No session of this node has the lock. Only the table of names has the object. */
-  masterHalf: 1 << 27,
+  masterCopy: 1 << 27,
   /** The old master has reported that this was the only lock on the name. */
   handedOver: 1 << 28,
   /** The value block of a rebuilt name is still empty and valid. */
@@ -86,7 +86,7 @@ export function valueOfCompact(compact: CompactLock): ValueBlock {
 }
 
 /** The marks of a lock that is not in the table of names. */
-export const unmastered: number = mark.claimed | mark.holderHalf
+export const unmastered: number = mark.claimed | mark.processCopy
 
 /** The fields of a compact lock, in the order that gives all such objects one hidden class. */
 export function compactWith(compact: CompactLock, terms: number): CompactLock {

@@ -66,14 +66,14 @@ export class MasteredLocks {
   *#findAll(filter: QueryFilter, walk: LockWalk): Generator<MasterCopy | undefined, void> {
     // An expanded compact lock gets a new copy. So leave out copies that are newer than this search.
     const newest = this.masters.trees.newestSerial
-    const halves = this.#compact.findHalves(filter)
+    const compactCopies = this.#compact.findMasterCopies(filter)
     for (const resource of this.masters.trees.resources) {
       yield undefined
       for (const copy of this.#copiesOn(resource, filter, walk))
         yield copy !== undefined && copy.serial <= newest ? copy : undefined
     }
     yield* this.#compact.find(filter, newest)
-    yield* halves
+    yield* compactCopies
   }
 
   /** All locks of the resources on which a call waits. No call waits for a compact lock. */

@@ -6,7 +6,7 @@
  * enters that at once. So each later reclaim or request for the name meets the first claim at that holder.
  */
 import type { NodeId } from '@holdfast/primitives'
-import { isMasterHalf, type MasterHalf } from '../compact/master-halves.ts'
+import { isMasterCopy, type CompactMasterCopy } from '../compact/master-copies.ts'
 import { type CompactLock, modeOf } from '../model/compact-lock.ts'
 import { nameOf, type ResourceKey, rootOf } from '../model/resource-key.ts'
 import { type ReclaimBatch, type ReclaimVerdicts, verdict } from '../protocol/route-messages.ts'
@@ -35,7 +35,7 @@ export function verdictsFor(
     const known = compact.names.get(space, name)
     if (known === undefined) return locate(tables, holder, key)
     if (!isClaimed(known, batch, at)) return ordinary
-    compact.masterHalves.bind(known, to, lock + at)
+    compact.masterCopies.bind(known, to, lock + at)
     return [verdict.rebound, known.common.takenOver]
   })
   const [verdicts, details] = [answers.map((one) => one[0]), answers.map((one) => one[1])]
@@ -43,8 +43,8 @@ export function verdictsFor(
 }
 
 /** True if this is the very lock that the batch names. As in an open tree, a claim gains nothing else. */
-function isClaimed(compact: CompactLock, batch: ReclaimBatch, at: number): compact is MasterHalf {
-  if (!isMasterHalf(compact) || compact.group.state === 'freed') return false
+function isClaimed(compact: CompactLock, batch: ReclaimBatch, at: number): compact is CompactMasterCopy {
+  if (!isMasterCopy(compact) || compact.group.state === 'freed') return false
   const { route } = compact.group
   const isOfSession = route?.id === batch.route.id && route.number <= batch.route.number
   return (

@@ -7,7 +7,7 @@
  */
 import type { NodeId } from '@holdfast/primitives'
 import { Fifo } from '@holdfast/primitives/internal'
-import { isMasterHalf } from '../compact/master-halves.ts'
+import { isMasterCopy } from '../compact/master-copies.ts'
 import { type CompactLock, keyOfCompact, mark, modeOf } from '../model/compact-lock.ts'
 import { eraOf } from '../model/fencing-tokens.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
@@ -135,13 +135,13 @@ export class CompactClaims {
   #onRebound(claim: CompactLock, number: number, mastery: Mastery): void {
     const { compact, view } = this.#tables
     if (mastery.master !== view.self) {
-      compact.holderHalves.confirm(claim, number, mastery)
+      compact.processCopies.confirm(claim, number, mastery)
       return
     }
-    // The session is back at its master, so the halves join.
-    const half = compact.names.get(claim.common.space, claim.name)
-    if (half === undefined || !isMasterHalf(half)) this.#expand(claim)
-    else compact.holderHalves.settle(compact.masterHalves.unbind(half))
+    // The session is back at its master, so its two copies join.
+    const copy = compact.names.get(claim.common.space, claim.name)
+    if (copy === undefined || !isMasterCopy(copy)) this.#expand(claim)
+    else compact.processCopies.settle(compact.masterCopies.unbind(copy))
   }
 
   /** Makes the claim a compact lock of this node. Returns false if its name needs a tree. */
@@ -155,7 +155,7 @@ export class CompactClaims {
     claim.common = compact.names.share({ space, era, takenOver: view.epoch, entryAt, label })
     claim.terms = (claim.terms & ~mark.claimed) | mark.rebuilt
     if (takeover.master.hasAllValues) claim.terms |= mark.intact
-    compact.holderHalves.settle(claim)
+    compact.processCopies.settle(claim)
     compact.names.put(claim)
     if (entryAt === view.self) directory.forget(key)
     return true

@@ -134,7 +134,7 @@ export class HolderReclaims {
     const isNew = !locks.compact.has(entry.lock) && !locks.locks.has(entry.lock)
     const claim = isNew ? claimOf(this.#tables, session, entry) : undefined
     if (claim === undefined) return false
-    this.#tables.compact.holderHalves.addClaim(locks, claim)
+    this.#tables.compact.processCopies.addClaim(locks, claim)
     this.#moves.get(session)?.claims.add(claim)
     return true
   }

@@ -70,18 +70,18 @@ export class Reclaims {
     this.#tables.emit({ kind: 'route', session, step: 'forgotten', ...found })
   }
 
-  /** Of a lock that this node masters, the master's half stays. */
+  /** Of a lock that this node masters, the master copy stays. */
   #forgetCompact(lock: CompactLock | undefined): void {
     if (lock === undefined) return
     const { holders, masters, compact, view } = this.#tables
     const { session } = lock
     const route = masters.copies.routes.of(view.self, session)
-    if (has(lock.terms, unmastered)) compact.holderHalves.drop(lock)
+    if (has(lock.terms, unmastered)) compact.processCopies.drop(lock)
     else if (route === undefined) compact.expand(lock)
     else {
       holders.compact.remove(session, lock.lock)
       const number = reportedNumberOf(lock) ?? holders.registry.nextNumber()
-      compact.masterHalves.bind(lock, { key: route, holder: view.self, session, route }, number)
+      compact.masterCopies.bind(lock, { key: route, holder: view.self, session, route }, number)
     }
   }
 

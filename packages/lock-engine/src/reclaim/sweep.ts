@@ -19,8 +19,8 @@ import type { Job } from '../services/long-work.ts'
 import type { ReclaimTables } from './tables.ts'
 
 export function sweep(tables: ReclaimTables, route: KnownRoute<MasterCopy>): void {
-  const halves = tables.compact.masterHalves.groups.get(route)
-  if (halves !== undefined) tables.compact.freeGroup(halves)
+  const group = tables.compact.masterCopies.groups.get(route)
+  if (group !== undefined) tables.compact.freeGroup(group)
   tables.begin(sweepCopies(tables, route))
 }
 

@@ -12,7 +12,7 @@ import type { NodeId } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 import type { CompactLocks } from '../compact/compact-locks.ts'
 import { writersOf } from '../compact/full-copy.ts'
-import { type HalfOwner, isMasterHalf, isUnreported } from '../compact/master-halves.ts'
+import { type CopyOwner, isMasterCopy, isUnreported } from '../compact/master-copies.ts'
 import {
   type CompactLock,
   handoverMarks,
@@ -55,7 +55,7 @@ export function acceptBatch(
   const common = table.names.share({ space, era, takenOver, entryAt, label })
   const records: TransferRecord[] = []
   const taken: ResourceKey[] = []
-  let owner: HalfOwner | undefined
+  let owner: CopyOwner | undefined
   for (let at = 0; at < names.length; at += 1) {
     const compact = lockAt(tables, batch, at, common)
     const key = keyOfCompact(compact)
@@ -94,7 +94,7 @@ function lockAt(
   }
 }
 
-function ownerOf({ masters }: ArrivalTables, batch: CompactTransfer): HalfOwner {
+function ownerOf({ masters }: ArrivalTables, batch: CompactTransfer): CopyOwner {
   const { holder, session, route, isReport, takenOver } = batch
   const { routes } = masters.copies
   // Only the holder ends a route, so only its own word may begin one.
@@ -122,7 +122,7 @@ function isCounterpart(
   compact: NumberedLock,
   batch: CompactTransfer,
 ): boolean {
-  const holder = isMasterHalf(known) ? known.group.holder : view.self
+  const holder = isMasterCopy(known) ? known.group.holder : view.self
   const isSameLock =
     holder === batch.holder &&
     known.session === compact.session &&
@@ -135,11 +135,11 @@ function join(
   tables: ArrivalTables,
   known: CompactLock,
   compact: NumberedLock,
-  owner: HalfOwner,
+  owner: CopyOwner,
 ): void {
-  if (isMasterHalf(known) && isUnreported(known)) {
+  if (isMasterCopy(known) && isUnreported(known)) {
     compact.terms |= known.terms & handoverMarks
-    tables.compact.masterHalves.remove(known)
+    tables.compact.masterCopies.remove(known)
     place(tables, compact, owner)
   } else known.terms |= compact.terms & handoverMarks
 }
@@ -147,12 +147,12 @@ function join(
 function place(
   { compact: table, view }: ArrivalTables,
   compact: NumberedLock,
-  owner: HalfOwner,
+  owner: CopyOwner,
 ): void {
   if (owner.holder === view.self && owner.state === 'held') {
     table.names.put(compact)
-    table.holderHalves.settle(compact, compact.number)
-  } else table.masterHalves.bind(compact, owner, compact.number)
+    table.processCopies.settle(compact, compact.number)
+  } else table.masterCopies.bind(compact, owner, compact.number)
 }
 
 function* expand(
@@ -161,7 +161,7 @@ function* expand(
   batch: CompactTransfer,
 ): Iterable<TransferRecord> {
   const { holder, session, route, takenOver, label } = batch
-  const { holderHalves } = tables.compact
+  const { processCopies } = tables.compact
   const key = keyOfCompact(compact)
   tables.compact.expandKey(key)
   if (has(compact.terms, mark.handedOver)) {
@@ -169,9 +169,9 @@ function* expand(
     yield { kind: 'value', key, takenOver, value: valueOfCompact(compact), writers }
   }
   if (!batch.isReport) return
-  // A node's messages to itself expand no half.
-  const own = holder === tables.view.self ? holderHalves.get(holder, compact.number) : undefined
-  if (own !== undefined) holderHalves.toRecord(own)
+  // A node's messages to itself expand no process copy.
+  const own = holder === tables.view.self ? processCopies.get(holder, compact.number) : undefined
+  if (own !== undefined) processCopies.toRecord(own)
   yield defined<LockRecord>({
     kind: 'lock',
     key,

@@ -6,7 +6,7 @@
  * `moved-trees.ts` does the same for single records.
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'
-import type { HalfGroup } from '../compact/master-halves.ts'
+import type { CopyGroup } from '../compact/master-copies.ts'
 import { type CompactLock, plainTerms, type SharedFields } from '../model/compact-lock.ts'
 import { keyOf, type ResourceKey } from '../model/resource-key.ts'
 import type { Mastery } from '../model/view.ts'
@@ -17,8 +17,8 @@ import type { Job } from '../services/long-work.ts'
 import type { LockTables } from './lock-tables.ts'
 import type { ViewChange } from './rule.ts'
 
-/** A session of this node, or the group of a master's half. */
-type Source = number | HalfGroup
+/** A session of this node, or the group of a compact master copy. */
+type Source = number | CopyGroup
 
 interface OpenBatch {
   readonly record: CompactTransfer

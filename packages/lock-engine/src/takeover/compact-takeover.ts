@@ -1,13 +1,13 @@
 /**
- * The view-change steps for compact locks and their halves. Whatever the reason why a name moves,
+ * The view-change steps for compact locks. Whatever the reason why a name moves,
  * its holder and its old master send what they would for a full record, but in batches (`compact-batches.ts`).
  * `compact-arrivals.ts` has the new master's side. For names that stay, the node sends entries to their new directory
  * nodes.
  */
 
 import type { CompactLocks } from '../compact/compact-locks.ts'
-import type { HolderHalf } from '../compact/holder-halves.ts'
-import { type HalfGroup, isMasterHalf } from '../compact/master-halves.ts'
+import type { ProcessCopy } from '../compact/process-copies.ts'
+import { type CopyGroup, isMasterCopy } from '../compact/master-copies.ts'
 import {
   type CompactLock,
   handoverMarks,
@@ -45,9 +45,9 @@ export class CompactTakeover {
     table.onExpand = undefined
     this.#early = []
     table.names.forgetShared()
-    yield* table.masterHalves.strand(change.lost)
-    for (const half of change.movesNothing ? [] : table.holderHalves.all())
-      yield this.#report(half, change) // L5
+    yield* table.masterCopies.strand(change.lost)
+    for (const copy of change.movesNothing ? [] : table.processCopies.all())
+      yield this.#report(copy, change) // L5
     if (table.names.size === 0) return
     for (const root of change.takenAway) table.expandKey(root)
     const mayMove = change.movesAllOf({ master, takenOver: table.names.newestTakeover })
@@ -70,17 +70,17 @@ export class CompactTakeover {
     return this.batches.shipmentTo({ master, takenOver: view.epoch })
   }
 
-  #report(half: HolderHalf, change: ViewChange): void {
-    const { holderHalves } = this.#table
+  #report(copy: ProcessCopy, change: ViewChange): void {
+    const { processCopies } = this.#table
     const { compact: index } = this.#tables.holders
-    const key = keyOfCompact(half)
-    if (change.apply(key, half.mastery) === half.mastery) return
+    const key = keyOfCompact(copy)
+    if (change.apply(key, copy.mastery) === copy.mastery) return
     const to = index.hasFullLocksOn(key) ? undefined : this.#shipmentFor(key, change)
-    if (!index.isHeld(half)) holderHalves.drop(half)
-    else if (to === undefined) holderHalves.toRecord(half)
+    if (!index.isHeld(copy)) processCopies.drop(copy)
+    else if (to === undefined) processCopies.toRecord(copy)
     else {
-      half.mastery = to.mastery
-      this.batches.add(to, half.session, half, { number: half.number, marks: 0 })
+      copy.mastery = to.mastery
+      this.batches.add(to, copy.session, copy, { number: copy.number, marks: 0 })
     }
   }
 
@@ -106,14 +106,14 @@ export class CompactTakeover {
     const known = valueOfCompact(compact).valid ? handoverMarks : mark.handedOver
     // A closed name may have other locks, so this node vouches for nothing.
     const marks = table.isClosed(compact) ? 0 : known
-    if (isMasterHalf(compact)) {
-      table.masterHalves.remove(compact)
+    if (isMasterCopy(compact)) {
+      table.masterCopies.remove(compact)
       if (marks !== 0)
         this.batches.add(to, compact.group, compact, { number: compact.number, marks })
       return
     }
     const number = this.#tables.holders.registry.nextNumber()
-    table.holderHalves.split(compact, number, to.mastery)
+    table.processCopies.split(compact, number, to.mastery)
     this.batches.add(to, compact.session, compact, { number, marks })
   }
 
@@ -127,8 +127,8 @@ export class CompactTakeover {
     return this.#free('unreported')
   }
 
-  *#free(state: HalfGroup['state']): Job {
-    for (const group of this.#table.masterHalves.groups.values()) {
+  *#free(state: CopyGroup['state']): Job {
+    for (const group of this.#table.masterCopies.groups.values()) {
       if (group.state === state) this.#table.freeGroup(group)
       yield
     }

@@ -68,7 +68,7 @@ const stories: [string, boolean, (stage: Stage) => unknown][] = [
     },
   ],
   [
-    'the master of its half dies',
+    'the master of its process copy dies',
     false,
     ({ world, moveTo }) => {
       moveTo(2)

@@ -1,8 +1,8 @@
 /**
- * The compact locks that only their session has: claims, and *holder's halves* of locks that another node
+ * The compact locks that only their session has: claims, and *process copies* of locks that another node
  * masters. Each expands into the record that an ordinary reclaim would have left.
  *
- * Invariant L5: a half expands before a call or a message concerns it. When a view moves its name, it is
+ * Invariant L5: a process copy expands before a call or a message concerns it. When a view moves its name, it is
  * reported like any lock. Otherwise the new master could grant it again.
  */
 import type { NodeId } from '@holdfast/primitives'
@@ -24,20 +24,20 @@ import { canWriteValue } from '../model/lock-mode.ts'
 import type { Mastery } from '../model/view.ts'
 import type { Services } from '../services/services.ts'
 
-export interface HolderHalf extends NumberedLock {
+export interface ProcessCopy extends NumberedLock {
   mastery: Mastery
 }
 
-function isHolderHalf(compact: CompactLock): compact is HolderHalf {
-  return has(compact.terms, mark.holderHalf)
+function isProcessCopy(compact: CompactLock): compact is ProcessCopy {
+  return has(compact.terms, mark.processCopy)
 }
 
-export class HolderHalves {
-  /** How many claims and halves there are. */
+export class ProcessCopies {
+  /** How many claims and process copies there are. */
   size = 0
   readonly #engine: Services
   readonly #holders: HolderTable
-  readonly #byNumber = new ShardedMap<number, HolderHalf>()
+  readonly #byNumber = new ShardedMap<number, ProcessCopy>()
 
   constructor(engine: Services, holders: HolderTable) {
     this.#engine = engine
@@ -45,12 +45,12 @@ export class HolderHalves {
   }
 
   get(master: NodeId, number: number): CompactLock | undefined {
-    const half = this.#byNumber.get(number)
-    return half?.mastery.master === master ? half : undefined
+    const copy = this.#byNumber.get(number)
+    return copy?.mastery.master === master ? copy : undefined
   }
 
-  /** The caller may drop or expand halves while it iterates. */
-  all(): Iterable<HolderHalf> {
+  /** The caller may drop or expand copies while it iterates. */
+  all(): Iterable<ProcessCopy> {
     return this.#byNumber.values()
   }
 
@@ -59,7 +59,7 @@ export class HolderHalves {
     this.size += 1
   }
 
-  /** A lock that this node masters takes the place of its claim, or of the half with that number. */
+  /** A lock that this node masters takes the place of its claim, or of the process copy with that number. */
   settle(compact: CompactLock, number?: number): void {
     if (number !== undefined) this.#byNumber.delete(number)
     this.#holders.compact.replace(compact)
@@ -75,18 +75,18 @@ export class HolderHalves {
   /** That master has confirmed the claim. */
   confirm(claim: CompactLock, number: number, mastery: Mastery): void {
     const { name, common, session, lock, counter, since } = claim
-    const terms = (claim.terms & plainTerms) | mark.holderHalf
-    const half = { name, common, session, lock, terms, counter, since, number, mastery }
-    this.#byNumber.set(number, half)
-    this.#holders.compact.replace(half)
+    const terms = (claim.terms & plainTerms) | mark.processCopy
+    const copy = { name, common, session, lock, terms, counter, since, number, mastery }
+    this.#byNumber.set(number, copy)
+    this.#holders.compact.replace(copy)
   }
 
-  /** Forgets a claim or a half, and tells no master. */
+  /** Forgets a claim or a process copy, and tells no master. */
   drop(compact: CompactLock): void {
     if (this.#holders.compact.isHeld(compact))
       this.#holders.compact.remove(compact.session, compact.lock)
     else this.#holders.compact.removeEnded()
-    if (isHolderHalf(compact)) this.#byNumber.delete(compact.number)
+    if (isProcessCopy(compact)) this.#byNumber.delete(compact.number)
     this.size -= 1
     compact.session = 0
   }
@@ -94,7 +94,7 @@ export class HolderHalves {
   /** Unlocks at the end of the session. If the name moves meanwhile, nobody reports the lock, which ends it too. */
   release(compact: CompactLock): void {
     this.drop(compact)
-    if (!isHolderHalf(compact)) return
+    if (!isProcessCopy(compact)) return
     const { master, takenOver } = compact.mastery
     const how = { ask: onlyAttempt, invalidate: canWriteValue(modeOf(compact)), ended: true }
     this.#engine.send(master, { kind: 'unlock', lock: compact.number, takenOver, ...how })
@@ -109,12 +109,12 @@ export class HolderHalves {
 
   /** Expands within a view change. Sends nothing, because `resume` does that. */
   toRecord(compact: CompactLock): HeldLock {
-    const half = isHolderHalf(compact) ? compact : undefined
+    const copy = isProcessCopy(compact) ? compact : undefined
     const held = this.#holders.compact.expand(
       compact,
       keyOfCompact(compact),
-      half?.mastery,
-      half?.number,
+      copy?.mastery,
+      copy?.number,
     )
     this.size -= 1
     this.#byNumber.delete(held.number)

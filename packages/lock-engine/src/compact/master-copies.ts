@@ -1,9 +1,9 @@
 /**
- * The compact locks whose sessions are not at their master. Each *master's half* stands for a resource
- * with one copy, and expands into exactly that. `holder-halves.ts` has the other side.
+ * The compact locks whose sessions are not at their master. Each *compact master copy* stands for a
+ * resource with one full copy, and expands into exactly that. `process-copies.ts` has the other side.
  *
- * Invariant L4: a half ends when its copy would: at its unlock, at the sweep of its route, or when a view
- * without its holder is active. Freed earlier, it could be granted while its client is still reclaiming it.
+ * Invariant L4: a compact copy ends when a full one would: at its unlock, at the sweep of its route, or when a
+ * view without its holder is active. Freed earlier, it could be granted while its client is still reclaiming it.
  */
 import type { NodeId } from '@holdfast/primitives'
 import { ShardedMap } from '@holdfast/primitives/internal'
@@ -15,11 +15,11 @@ import type { Route } from '../model/route.ts'
 import type { Job } from '../services/long-work.ts'
 import type { CompactTable } from './compact-table.ts'
 
-export interface MasterHalf extends NumberedLock {
-  readonly group: HalfGroup
+export interface CompactMasterCopy extends NumberedLock {
+  readonly group: CopyGroup
 }
 
-export interface HalfOwner {
+export interface CopyOwner {
   /** Identifies the group: the route as this master knows it, or a text where it knows none. */
   readonly key: KnownRoute<MasterCopy> | string
   readonly holder: NodeId
@@ -33,72 +33,72 @@ export interface HalfOwner {
   state?: 'unreported' | 'held' | 'stranded' | 'freed'
 }
 
-/** The halves of one route. They share their fate, so that no step has to visit them all at once. */
-export interface HalfGroup extends Required<HalfOwner> {
+/** The copies of one route. They share their fate, so that no step has to visit them all at once. */
+export interface CopyGroup extends Required<CopyOwner> {
   /** By number. */
-  readonly halves: ShardedMap<number, MasterHalf>
+  readonly copies: ShardedMap<number, CompactMasterCopy>
 }
 
-export function isMasterHalf(compact: CompactLock): compact is MasterHalf {
-  return has(compact.terms, mark.masterHalf)
+export function isMasterCopy(compact: CompactLock): compact is CompactMasterCopy {
+  return has(compact.terms, mark.masterCopy)
 }
 
 export function isUnreported(compact: CompactLock): boolean {
-  return isMasterHalf(compact) && compact.group.state === 'unreported'
+  return isMasterCopy(compact) && compact.group.state === 'unreported'
 }
 
-export class MasterHalves {
-  readonly groups: Map<HalfOwner['key'], HalfGroup> = new Map()
+export class CompactMasterCopies {
+  readonly groups: Map<CopyOwner['key'], CopyGroup> = new Map()
   size = 0
   readonly #names: CompactTable
   readonly #self: () => NodeId
   /** By holder and number, for the messages of other members. */
-  readonly #byHolder = new Map<NodeId, ShardedMap<number, MasterHalf>>()
+  readonly #byHolder = new Map<NodeId, ShardedMap<number, CompactMasterCopy>>()
 
   constructor(names: CompactTable, self: () => NodeId) {
     this.#names = names
     this.#self = self
   }
 
-  get(holder: NodeId, number: number): MasterHalf | undefined {
+  get(holder: NodeId, number: number): CompactMasterCopy | undefined {
     return this.#byHolder.get(holder)?.get(number)
   }
 
   /** Gives this route a lock that no session of this node has. */
-  bind(compact: CompactLock, to: HalfOwner, number: number): void {
-    if (isMasterHalf(compact)) this.remove(compact)
+  bind(compact: CompactLock, to: CopyOwner, number: number): void {
+    if (isMasterCopy(compact)) this.remove(compact)
     const { key, holder, session } = to
-    const group: HalfGroup = this.groups.get(key) ?? {
+    const group: CopyGroup = this.groups.get(key) ?? {
       state: 'held',
       ...to,
-      halves: new ShardedMap(),
+      copies: new ShardedMap(),
     }
     const { name, common, lock, counter, since } = compact
-    const terms = compact.terms | mark.masterHalf
-    const half = { name, common, session, lock, terms, counter, since, number, group }
+    const terms = compact.terms | mark.masterCopy
+    const copy = { name, common, session, lock, terms, counter, since, number, group }
     this.groups.set(key, group)
-    group.halves.set(number, half)
+    group.copies.set(number, copy)
     this.size += 1
-    this.#names.put(half)
+    this.#names.put(copy)
     if (holder === this.#self() || group.state === 'unreported') return
     if (!this.#byHolder.has(holder)) this.#byHolder.set(holder, new ShardedMap())
-    this.#byHolder.get(holder)?.set(number, half)
+    this.#byHolder.get(holder)?.set(number, copy)
   }
 
-  /** Replaces the half by a plain compact lock. The caller gives that to a session, or frees it. */
-  unbind(half: MasterHalf): CompactLock {
-    const compact = compactWith(half, half.terms & ~mark.masterHalf)
-    this.remove(half)
+  /** Replaces the copy by a compact lock without a group. The caller gives that to a session, or frees it. */
+  unbind(copy: CompactMasterCopy): CompactLock {
+    const compact = compactWith(copy, copy.terms & ~mark.masterCopy)
+    this.remove(copy)
     this.#names.put(compact)
     return compact
   }
 
-  remove(half: MasterHalf): void {
-    const { key, holder, halves } = half.group
-    halves.delete(half.number)
+  remove(copy: CompactMasterCopy): void {
+    const { key, holder, copies } = copy.group
+    copies.delete(copy.number)
     this.size -= 1
-    if (halves.size === 0) this.groups.delete(key)
-    if (this.get(holder, half.number) === half) this.#byHolder.get(holder)?.delete(half.number)
+    if (copies.size === 0) this.groups.delete(key)
+    if (this.get(holder, copy.number) === copy) this.#byHolder.get(holder)?.delete(copy.number)
   }
 
   /** Another process may get the id of a lost node. */

@@ -364,7 +364,7 @@ export class CompactLocks {
     const full = masterCopyOf(this.#engine, compact, masters.trees.resourceIn(tree, key), number)
     if (tree.state === 'closed') this.#tables.noteRebuilt(full)
     const route = typeof copy?.group.key === 'object' ? copy.group.key : undefined
-    if (copy?.group.state === 'stranded') masters.copies.addStranded(full, route)
+    if (copy?.group.state === 'retained') masters.copies.addRetained(full, route)
     else masters.addExpanded(full)
     return writersOf(compact, full, number)
   }

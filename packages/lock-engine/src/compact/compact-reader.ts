@@ -47,7 +47,7 @@ export class CompactReader {
   /** False for a name without a lock, an unreported copy, and a lock that only waits for its turn to be freed. */
   isGranted(compact: CompactLock): boolean {
     return isMasterCopy(compact)
-      ? compact.group.state === 'held' || compact.group.state === 'stranded'
+      ? compact.group.state === 'held' || compact.group.state === 'retained'
       : this.#tables.holders.compact.isHeld(compact)
   }
 

@@ -37,8 +37,8 @@ export function masterCopyOf(
   copy.queue = 'granted'
   copy.granted = modeOf(compact)
   copy.token = tokenOfCompact(compact)
-  if (isMasterCopy(compact) && compact.group.state === 'stranded')
-    noteSurvival(copy, { stranded: true })
+  if (isMasterCopy(compact) && compact.group.state === 'retained')
+    noteSurvival(copy, { retained: true })
   resource.insert(copy)
   return copy
 }

@@ -27,10 +27,10 @@ export interface CopyOwner {
   readonly route: Route | undefined
   /**
    * - `unreported`: only the old master has named the locks. They count for nothing yet (L8).
-   * - `stranded`: the holder is lost.
+   * - `retained`: the holder is lost.
    * - `freed`: the locks are gone, and only wait for their turn.
    */
-  state?: 'unreported' | 'held' | 'stranded' | 'freed'
+  state?: 'unreported' | 'held' | 'retained' | 'freed'
 }
 
 /** The copies of one route. They share their fate, so that no step has to visit them all at once. */
@@ -102,10 +102,10 @@ export class CompactMasterCopies {
   }
 
   /** Another process may get the id of a lost node. */
-  *strand(lost: ReadonlySet<NodeId>): Job {
+  *retain(lost: ReadonlySet<NodeId>): Job {
     for (const holder of lost) this.#byHolder.delete(holder)
     for (const group of this.groups.values()) {
-      if (group.state === 'held' && lost.has(group.holder)) group.state = 'stranded'
+      if (group.state === 'held' && lost.has(group.holder)) group.state = 'retained'
       yield
     }
   }

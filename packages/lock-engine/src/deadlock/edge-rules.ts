@@ -1,7 +1,7 @@
 /** Decides which locks and calls form edges of the wait-for graph, and which party each belongs to. */
 
 import type { MasterCopy, WantingCopy } from '../master/resource.ts'
-import { isOrphan, isStranded } from '../master/survival.ts'
+import { isOrphan, isRetained } from '../master/survival.ts'
 import { flag, has } from '../model/flags.ts'
 import { deadlockMsDefault } from '../model/limits.ts'
 import type { Blocker, Party } from '../protocol/waits.ts'
@@ -24,11 +24,11 @@ export function countsAsWaiter(copy: MasterCopy): copy is WantingCopy {
 }
 
 /**
- * True if the lock counts as a blocker. A failed node's (stranded) lock does not, because recovery resolves
+ * True if the lock counts as a blocker. A failed node's retained lock does not, because recovery resolves
  * it.
  */
 export function countsAsBlocker(copy: MasterCopy): boolean {
-  return !(isStranded(copy) || has(copy.traits, flag.noDeadlockBlock))
+  return !(isRetained(copy) || has(copy.traits, flag.noDeadlockBlock))
 }
 
 export function blockerOf(copy: MasterCopy, held: boolean): Blocker {

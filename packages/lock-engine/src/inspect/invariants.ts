@@ -4,7 +4,7 @@ import { haveSameOwner } from '../master/claims.ts'
 import { grantableMode } from '../master/grant-rules.ts'
 import type { MasterTable } from '../master/master-table.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
-import { isOrphan, isPlaceholder, isStranded } from '../master/survival.ts'
+import { isOrphan, isPlaceholder, isRetained } from '../master/survival.ts'
 import { isSameLock } from '../model/lock-id.ts'
 import { isCompatible, lockModes } from '../model/lock-mode.ts'
 import { overlaps } from '../model/range.ts'
@@ -17,7 +17,7 @@ export function checkTables(masters: MasterTable, holders: HolderTable): void {
     checkQueues(resource)
     if (resource.tree.state === 'open') checkGrants(resource, masters)
     copies +=
-      [...resource.copies()].filter((copy) => !isStranded(copy) && !isPlaceholder(copy)).length +
+      [...resource.copies()].filter((copy) => !isRetained(copy) && !isPlaceholder(copy)).length +
       (resource.unlocking?.size ?? 0)
   }
   invariant(copies === masters.copies.size, 'every master copy is found by its holder')

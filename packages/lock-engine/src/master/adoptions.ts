@@ -19,7 +19,7 @@ import { flag, has } from '../model/flags.ts'
 import type { HolderMessage } from '../protocol/lock-messages.ts'
 import type { Services } from '../services/services.ts'
 import type { MasterCopy } from './resource.ts'
-import { isOrphan, isStranded, noteAdopted, noteSurvival } from './survival.ts'
+import { isOrphan, isRetained, noteAdopted, noteSurvival } from './survival.ts'
 
 /** A message of an adopter that waits for step 4. */
 export interface WaitingMessage {
@@ -86,7 +86,7 @@ export class Adoptions {
   requestRelease(former: MasterCopy): void {
     const adoption = this.#adoptionByFormer.get(former)
     if (adoption !== undefined) adoption.isDurable = false
-    if (isStranded(former)) return
+    if (isRetained(former)) return
     this.#engine.send(former.holder, { kind: 'adopted', lock: former.lock })
   }
 
@@ -97,7 +97,7 @@ export class Adoptions {
     const { adopter, messages } = adoption
     this.#adoptionByFormer.delete(former)
     this.#release(adopter)
-    return adopter === undefined || isStranded(adopter) ? [] : messages
+    return adopter === undefined || isRetained(adopter) ? [] : messages
   }
 
   #release(adopter: MasterCopy | undefined): void {

@@ -10,7 +10,7 @@ import type { EngineView } from '../model/view.ts'
 import { lockName, type ReservedClaim, textOfRange } from '../protocol/reserved-claim.ts'
 import type { MasterCopy, Resource } from './resource.ts'
 import type { Routes } from './routes.ts'
-import { isOrphan, isPlaceholder, isStranded } from './survival.ts'
+import { isOrphan, isPlaceholder, isRetained } from './survival.ts'
 
 /** A reservation, as the engine keeps it. */
 export interface Reserved {
@@ -175,8 +175,8 @@ function holdersByKind(
 function kindOf(copy: MasterCopy, view: EngineView): string {
   const { granted: mode = 'NL', range, owner, holder, session, sessionLock } = copy
   if (isOrphan(copy)) return kindOfClaim({ mode, range: textOfRange(range), owner })
-  // Another process may have the id of a stranded lock's node by now.
-  return isStranded(copy) ? '' : lockName(view, { holder, session, route: undefined }, sessionLock)
+  // Another process may have the id of a retained lock's node by now.
+  return isRetained(copy) ? '' : lockName(view, { holder, session, route: undefined }, sessionLock)
 }
 
 function kindOfClaim({

@@ -21,7 +21,7 @@ import type { MasterServices } from './master-services.ts'
 import type { BulkNotice } from './notices.ts'
 import { isPermitRequest } from './permit-rules.ts'
 import type { MasterCopy, Resource, WantingCopy } from './resource.ts'
-import { isStranded } from './survival.ts'
+import { isRetained } from './survival.ts'
 
 /**
  * Notifies each holder of the highest waiting mode that it blocks, if that is higher than the last one
@@ -115,7 +115,7 @@ function notify(
   mode: LockMode | undefined,
   changed?: MasterCopy,
 ): void {
-  if (!has(copy.traits, flag.notify) || isStranded(copy)) return
+  if (!has(copy.traits, flag.notify) || isRetained(copy)) return
   const { ofWaiter, named } = copy.notified ?? NOTHING
   const known = named?.wanted.range
   const isRise = mode !== undefined && isHigher(mode, ofWaiter)
@@ -210,7 +210,7 @@ function knowsFromWaiter({ notified }: MasterCopy, { mode, range }: Claim): bool
 /** Notifies a holder, unless the last call of this function has named as much. */
 function notifyOfDenied(master: MasterServices, copy: MasterCopy, { mode, range }: Claim): void {
   const { ofWaiter, named, ofDenied } = copy.notified ?? NOTHING
-  if (isStranded(copy) || (!isHigher(mode, ofDenied?.mode) && covers(ofDenied?.range, range)))
+  if (isRetained(copy) || (!isHigher(mode, ofDenied?.mode) && covers(ofDenied?.range, range)))
     return
   copy.notified = { ofWaiter, named, ofDenied: { mode, range } }
   send(master, copy, { mode, range })

@@ -13,7 +13,7 @@ export class CopyIndex {
   readonly #below = new Tally<string>()
   #size = 0
   /** Locks of lost nodes. The index above forgets them, because another process may get the node's id. */
-  stranded: MasterCopy[] = []
+  retained: MasterCopy[] = []
   readonly routes: Routes<MasterCopy>
 
   constructor(self: () => NodeId) {
@@ -67,11 +67,11 @@ export class CopyIndex {
     if (above !== undefined) this.#below.add(above)
   }
 
-  /** Adds a lock that was stranded while it was in compact form. */
-  addStranded(copy: MasterCopy, route: KnownRoute<MasterCopy> | undefined): void {
+  /** Adds a lock that was retained while it was in compact form. */
+  addRetained(copy: MasterCopy, route: KnownRoute<MasterCopy> | undefined): void {
     copy.route = route
     route?.copies.set(copy.sessionLock, copy)
-    this.stranded.push(copy)
+    this.retained.push(copy)
   }
 
   /** No reclaim and no sweep finds the copy from now on. */

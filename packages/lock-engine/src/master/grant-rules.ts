@@ -9,7 +9,7 @@ import { haveSameOwner } from './claims.ts'
 import { isWanting } from './copy-fields.ts'
 import { canGrantPermit, isPermitRequest } from './permit-rules.ts'
 import type { MasterCopy, Resource, WantingCopy } from './resource.ts'
-import { isStranded } from './survival.ts'
+import { isRetained } from './survival.ts'
 
 /** `new`: the call has just arrived. `queued`: a grant pass is re-examining it. */
 type Occasion = 'new' | 'queued'
@@ -21,7 +21,7 @@ export function grantableMode(
   occasion: Occasion,
 ): LockMode | undefined {
   // A failed node's call keeps its queue position until its client reclaims it or is gone.
-  if (!isWanting(copy) || isStranded(copy)) return undefined
+  if (!isWanting(copy) || isRetained(copy)) return undefined
   const { wanted } = copy
   if (isPermitRequest(copy)) return canGrantPermit(copy) ? wanted.mode : undefined
   if (canBeGranted(resource, copy, wanted.mode, occasion)) return wanted.mode

@@ -4,7 +4,7 @@ import type { LockMode } from '../model/lock-mode.ts'
 import type { LockRange } from '../model/messages.ts'
 import type { CopyFields } from './copy-fields.ts'
 import { Listeners } from './listeners.ts'
-import { isStranded } from './survival.ts'
+import { isRetained } from './survival.ts'
 
 /** A mode that some call wants, or wanted. */
 export interface Want<Item> {
@@ -105,5 +105,5 @@ function hasRangeOrOwner({ range, wanted, owner }: CopyFields): boolean {
 /** NL conflicts with nothing. */
 function isListening(copy: CopyFields): boolean {
   const { queue, granted, traits } = copy
-  return queue === 'granted' && granted !== 'NL' && has(traits, flag.notify) && !isStranded(copy)
+  return queue === 'granted' && granted !== 'NL' && has(traits, flag.notify) && !isRetained(copy)
 }

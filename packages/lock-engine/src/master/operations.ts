@@ -39,7 +39,7 @@ import { wantedBy } from './orphans.ts'
 import { correctionsOf, forgetPending, noteDemoted, noteOrder, orderOf } from './pending-call.ts'
 import type { Freed, MasterCopy, Resource, WantingCopy } from './resource.ts'
 import { ownBlockingLock } from './self-wait.ts'
-import { isPlaceholder, isStranded, noteAdopted, noteSurvival } from './survival.ts'
+import { isPlaceholder, isRetained, noteAdopted, noteSurvival } from './survival.ts'
 
 type Convert = Extract<HolderMessage, { readonly kind: 'convert' }>
 type Unlock = Extract<HolderMessage, { readonly kind: 'unlock' }>
@@ -238,7 +238,7 @@ function endDeadlocksBehind(master: MasterServices, head: MasterCopy): readonly 
   for (const copy of [...head.resource.converting]) {
     const isStuck = isBlocking(copy, head) && !isBlocking(head, copy)
     const { flags } = copy.wanted
-    if (!isStuck || has(flags, flag.anyOrder) || isStranded(copy)) continue
+    if (!isStuck || has(flags, flag.anyOrder) || isRetained(copy)) continue
     if (has(flags, flag.demote)) freed.push(demoteQueued(master, copy))
     else if (has(flags, flag.noDeadlockWait)) askToGiveWay(master, copy)
     else loseConversion(master, copy)

@@ -1,7 +1,7 @@
 /** The master's index of the orphans on one resource. The index finds the oldest orphan of a mode and owner for an adoption. */
 import { Schedule } from '@holdfast/primitives/internal'
 import type { LockMode } from '../model/lock-mode.ts'
-import { isOrphan, isStranded, type Survivor } from './survival.ts'
+import { isOrphan, isRetained, type Survivor } from './survival.ts'
 
 /** The fields that decide whether a lock can be adopted. */
 export interface Adoptable extends Survivor {
@@ -61,7 +61,7 @@ export class Orphans<Item extends Adoptable> {
   hasUnready(): boolean {
     for (const item of this.#unready) {
       const waits = !isOrphan(item) && item.survival?.adopted?.from !== undefined
-      if (waits && !isStranded(item)) return true
+      if (waits && !isRetained(item)) return true
       this.#unready.delete(item)
     }
     return false
@@ -81,7 +81,7 @@ export class Orphans<Item extends Adoptable> {
 
 function orphansIn<Item extends Adoptable>(mode: LockMode): Schedule<Item> {
   return new Schedule(
-    (item) => isOrphan(item) && !isStranded(item) && item.placed && item.granted === mode,
+    (item) => isOrphan(item) && !isRetained(item) && item.placed && item.granted === mode,
   )
 }
 

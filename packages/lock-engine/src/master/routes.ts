@@ -26,8 +26,8 @@ export class Routes<Copy> {
   readonly #byHolder = new Map<NodeId, Map<number, KnownRoute<Copy>>>()
   /** The highest route of each session comes first. */
   readonly #byId = new Map<string, readonly KnownRoute<Copy>[]>()
-  /** The routes of lost nodes, until their stranded locks are freed. */
-  #stranded: KnownRoute<Copy>[] = []
+  /** The routes of lost nodes, until their retained locks are freed. */
+  #retained: KnownRoute<Copy>[] = []
 
   constructor(self: () => NodeId) {
     this.#self = self
@@ -79,16 +79,16 @@ export class Routes<Copy> {
   }
 
   /** Another process may get the id of a lost node. Reclaims still find the copies of its routes. */
-  *strand(lost: ReadonlySet<NodeId>): Job {
+  *retain(lost: ReadonlySet<NodeId>): Job {
     for (const holder of lost) {
       for (const route of this.#byHolder.get(holder)?.values() ?? [])
-        yield void this.#stranded.push(route)
+        yield void this.#retained.push(route)
       this.#byHolder.delete(holder)
     }
   }
 
-  *forgetStranded(): Job {
-    for (const route of this.#stranded) yield this.#forget(route)
-    this.#stranded = []
+  *forgetRetained(): Job {
+    for (const route of this.#retained) yield this.#forget(route)
+    this.#retained = []
   }
 }

@@ -1,5 +1,5 @@
 /**
- * The state of master copies that outlive their session or node: orphans, locks of failed nodes (stranded
+ * The state of master copies that outlive their session or node: orphans, locks of failed nodes (retained
  * locks), and adopters. It is a separate object, so that an ordinary copy stays small.
  */
 
@@ -10,7 +10,7 @@ interface Survival {
   /** The session has ended, and the lock stays. */
   readonly orphan: boolean
   /** The holder's node is lost. The lock blocks others until the view is active. */
-  readonly stranded: boolean
+  readonly retained: boolean
   /** The former lock that this lock has adopted: see `adoptions.ts`. */
   readonly adopted: Adopted | undefined
   /** The backings that came with an adoption: see `backings.ts`. */
@@ -24,12 +24,12 @@ export interface Survivor {
 
 const ordinary: Survival = {
   orphan: false,
-  stranded: false,
+  retained: false,
   adopted: undefined,
 }
-// One crash can leave a million orphans or stranded locks, so they share these objects.
+// One crash can leave a million orphans or retained locks, so they share these objects.
 const plainOrphan: Survival = { ...ordinary, orphan: true }
-const plainStranded: Survival = { ...ordinary, stranded: true }
+const plainRetained: Survival = { ...ordinary, retained: true }
 
 export function isOrphan({ survival }: Survivor): boolean {
   return survival?.orphan === true
@@ -40,16 +40,16 @@ export function isPlaceholder({ session }: { readonly session: number }): boolea
   return session === reservedSession
 }
 
-export function isStranded({ survival }: Survivor): boolean {
-  return survival?.stranded === true
+export function isRetained({ survival }: Survivor): boolean {
+  return survival?.retained === true
 }
 
 export function noteSurvival(copy: Survivor, changes: Partial<Survival>): void {
   const next = { ...(copy.survival ?? ordinary), ...changes }
-  if ((next.adopted ?? next.inherits) !== undefined || (next.orphan && next.stranded))
+  if ((next.adopted ?? next.inherits) !== undefined || (next.orphan && next.retained))
     copy.survival = next
   else if (next.orphan) copy.survival = plainOrphan
-  else copy.survival = next.stranded ? plainStranded : undefined
+  else copy.survival = next.retained ? plainRetained : undefined
 }
 
 interface AdoptedParams {

@@ -83,7 +83,7 @@ function accept(
   if (reported !== undefined) {
     rebuilt.resource.end(reported)
     tables.masters.copies.delete(reported)
-    noteSurvival(reported, { stranded: false })
+    noteSurvival(reported, { retained: false })
   }
   const copy = acceptLock(tables, rebuilt, from, { ...record, ...(adopted && { adopted }) })
   tables.masters.copies.add(copy)

@@ -12,7 +12,7 @@ import { forgetNotified, pass, watchHolder } from '../master/granting.ts'
 import { convertDown, withdraw } from '../master/operations.ts'
 import { forgetPending, heldOf, noteDemoted, orderOf } from '../master/pending-call.ts'
 import type { MasterCopy } from '../master/resource.ts'
-import { isStranded, noteSurvival } from '../master/survival.ts'
+import { isRetained, noteSurvival } from '../master/survival.ts'
 import { neverWaits } from '../model/conversion.ts'
 import { traits } from '../model/flags.ts'
 import { canWriteValue } from '../model/lock-mode.ts'
@@ -115,11 +115,11 @@ export function rebind(
   record: LockRecord,
 ): void {
   const { resource } = copy
-  // A stranded lock is not indexed for blocking callbacks, so reinsert it.
-  const needsReinsert = isStranded(copy) && copy.placed && copy.queue === 'granted'
+  // A retained lock is not indexed for blocking callbacks, so reinsert it.
+  const needsReinsert = isRetained(copy) && copy.placed && copy.queue === 'granted'
   if (needsReinsert) resource.remove(copy)
   masters.copies.delete(copy)
-  noteSurvival(copy, { stranded: false })
+  noteSurvival(copy, { retained: false })
   copy.holder = holder
   copy.lock = record.lock
   copy.session = record.session

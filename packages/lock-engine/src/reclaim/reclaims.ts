@@ -3,7 +3,7 @@
  * (route), and dispatches route and reclaim messages.
  *
  * Invariant: when a session migrates away, this node drops its lock records without unlocking them. An unlock
- * could free a lock that the client is about to reclaim. A retained record could be reported to a new master
+ * could free a lock that the client is about to reclaim. A leftover record could be reported to a new master
  * after the client has released the lock.
  */
 import type { Epoch, NodeId } from '@holdfast/primitives'

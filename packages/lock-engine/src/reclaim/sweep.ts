@@ -65,7 +65,7 @@ function free(tables: ReclaimTables, copy: MasterCopy): void {
   resource.end(copy)
   masters.copies.delete(copy)
   masters.adoptions.onTook(copy)
-  noteSurvival(copy, { stranded: false })
+  noteSurvival(copy, { retained: false })
   if (resource.tree.state !== 'open') return
   if (canWriteValue(granted)) resource.value = invalidated(resource.value)
   pass(tables, resource, [granted === undefined ? 'nothing' : range])

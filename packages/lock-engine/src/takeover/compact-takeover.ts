@@ -45,7 +45,7 @@ export class CompactTakeover {
     table.onExpand = undefined
     this.#early = []
     table.names.forgetShared()
-    yield* table.masterCopies.strand(change.lost)
+    yield* table.masterCopies.retain(change.lost)
     for (const copy of change.movesNothing ? [] : table.processCopies.all())
       yield this.#report(copy, change) // L5
     if (table.names.size === 0) return
@@ -119,7 +119,7 @@ export class CompactTakeover {
 
   /** The view is active, and all reclaims are done. */
   activate(): Job {
-    return this.#free('stranded')
+    return this.#free('retained')
   }
 
   /** Nobody can report or reclaim a lock any more (L8). */

@@ -159,7 +159,7 @@ export class InheritedOrphans {
 
     resource.remove(former)
     masters.copies.delete(former)
-    noteSurvival(former, { stranded: false })
+    noteSurvival(former, { retained: false })
     resource.insert(copy)
     masters.copies.add(copy)
     if (former.wanted !== undefined) masters.passes.add(resource, [])

@@ -9,7 +9,7 @@
  * - A tree that is taken over stays closed, granting nothing, until `open`. Otherwise it could grant EX while
  *   a survivor's record of its own EX is still in flight. Records are accepted only into a closed tree of the
  *   same takeover.
- * - A removed node's locks are *stranded*: they keep blocking others until `activate`. That node may only be
+ * - A removed node's locks are *retained*: they keep blocking others until `activate`. That node may only be
  *   partitioned, with its lease still valid, so freeing them in `install` would let two programs hold the
  *   same lock.
  */
@@ -30,7 +30,7 @@ import { MovedTrees, valueRecordsOf } from './moved-trees.ts'
 import { acceptLock, type FinalWrite, finishRebuild } from './rebuild.ts'
 import { addHandover, emptyHandover, newRebuilt, type RebuiltResource } from './rebuild-state.ts'
 import type { ViewChange } from './rule.ts'
-import { freeStranded, strand } from './stranded-locks.ts'
+import { freeRetained, retain } from './retained-locks.ts'
 
 export class MasterTakeover {
   readonly #master: MasterServices
@@ -54,7 +54,7 @@ export class MasterTakeover {
   }
 
   /**
-   * Hands over the trees that move away, and strands the locks of lost nodes. Adds the transfers: the value blocks
+   * Hands over the trees that move away, and retains the locks of lost nodes. Adds the transfers: the value blocks
    * of those trees, and entries for directory nodes.
    */
   *install(change: ViewChange, transfers: Transfer[]): Job {
@@ -73,29 +73,29 @@ export class MasterTakeover {
       // Push one by one: a tree may have a million resources, too many for the arguments of one call.
       for (const transfer of own) transfers.push(transfer)
     }
-    const stranded = yield* this.#remainingStranded()
-    yield* copies.routes.strand(change.lost)
+    const retained = yield* this.#remainingRetained()
+    yield* copies.routes.retain(change.lost)
     for (const copy of copies.takeHolders(change.lost)) {
-      if (this.#lose(copy)) stranded.push(copy)
+      if (this.#lose(copy)) retained.push(copy)
 
       yield
     }
-    copies.stranded = stranded
+    copies.retained = retained
     this.#table.released = this.#table.released.filter(({ from }) => !change.lost.has(from))
   }
 
-  /** The stranded locks on resources that this node still masters. */
-  *#remainingStranded(): Job<MasterCopy[]> {
-    const stranded: MasterCopy[] = []
-    for (const copy of this.#table.copies.stranded) {
-      if (this.#table.isStillStranded(copy)) stranded.push(copy)
+  /** The retained locks on resources that this node still masters. */
+  *#remainingRetained(): Job<MasterCopy[]> {
+    const retained: MasterCopy[] = []
+    for (const copy of this.#table.copies.retained) {
+      if (this.#table.isStillRetained(copy)) retained.push(copy)
       yield
     }
-    return stranded
+    return retained
   }
 
   /**
-   * Handles a lock of a removed node, and returns true if it is stranded. An adopted orphan is removed
+   * Handles a lock of a removed node, and returns true if it is retained. An adopted orphan is removed
    * immediately, because its adopter holds the lock.
    */
   #lose(copy: MasterCopy): boolean {
@@ -104,11 +104,11 @@ export class MasterTakeover {
     if (!adoptions.isAdopted(copy)) {
       // A granted lock stays in place, so it unblocks nothing and needs no grant pass.
       if (!copy.placed || copy.queue !== 'granted') passes.add(resource, [])
-      return strand(copy)
+      return retain(copy)
     }
     resource.end(copy)
     // The lock may itself be an adopter. Release its own former lock, and discard its deferred messages.
-    noteSurvival(copy, { stranded: true })
+    noteSurvival(copy, { retained: true })
     adoptions.onTook(copy)
     for (const message of adoptions.end(copy)) released.push(message)
     passes.add(resource, [range])
@@ -203,11 +203,11 @@ export class MasterTakeover {
   *activate(): Job {
     const { copies, adoptions } = this.#table
     this.#table.runDuePasses()
-    const stranded = yield* this.#remainingStranded()
-    copies.stranded = []
-    yield* copies.routes.forgetStranded()
-    for (const copy of stranded) yield adoptions.onTook(copy)
-    for (const resource of yield* freeStranded(stranded)) {
+    const retained = yield* this.#remainingRetained()
+    copies.retained = []
+    yield* copies.routes.forgetRetained()
+    for (const copy of retained) yield adoptions.onTook(copy)
+    for (const resource of yield* freeRetained(retained)) {
       if (resource.tree.state === 'open') pass(this.#master, resource, [undefined])
       this.#table.noteIdle(resource)
       yield

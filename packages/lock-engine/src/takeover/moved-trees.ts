@@ -11,7 +11,7 @@
 import type { Epoch, NodeId } from '@holdfast/primitives'
 import { ShardedMap } from '@holdfast/primitives/internal'
 import type { MasterCopy, Resource } from '../master/resource.ts'
-import { isPlaceholder, isStranded } from '../master/survival.ts'
+import { isPlaceholder, isRetained } from '../master/survival.ts'
 import { canWriteValue } from '../model/lock-mode.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import type { Mastery } from '../model/view.ts'
@@ -53,7 +53,7 @@ export class MovedTrees {
 }
 
 /**
- * The value block of a resource, for its new master, with every lock that can write it. A stranded lock is
+ * The value block of a resource, for its new master, with every lock that can write it. A retained lock is
  * among them, and its holder will report nothing. A lock that was adopted is in a list of its own: its former
  * holder must not overwrite the value of the adopter.
  */
@@ -72,8 +72,8 @@ export function* valueRecordsOf(
     const list = isAdopted(copy) ? formers : all
     list.push({
       holder,
-      // Only a reclaim can report a stranded lock. Its node may have restarted, and reused the number.
-      lock: isStranded(copy) ? 0 : lock,
+      // Only a reclaim can report a retained lock. Its node may have restarted, and reused the number.
+      lock: isRetained(copy) ? 0 : lock,
       done,
 
       ...(copy.route && {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { nameIndexedBy } from '../harness/directory-node.ts'
 import { lastOutcome, outcomes, World } from '../harness/world.ts'
 
-test('a stranded lock of an owner that waits elsewhere costs no more than a lock that stays', () => {
+test('a retained lock of an owner that waits elsewhere costs no more than a lock that stays', () => {
   const rounds: number[] = []
   const world = new World({
     nodes: 3,
@@ -18,10 +18,10 @@ test('a stranded lock of an owner that waits elsewhere costs no more than a lock
   world.request(two, x, 'NL')
   world.request(two, other, 'NL')
   world.settle()
-  const stranded = world.request(three, x, 'EX', { owner: 'job' })
+  const retained = world.request(three, x, 'EX', { owner: 'job' })
   const held = world.request(two, other, 'EX', { owner: 'rival' })
   world.settle()
-  expect([lastOutcome(stranded), lastOutcome(held)]).toEqual(['granted', 'granted'])
+  expect([lastOutcome(retained), lastOutcome(held)]).toEqual(['granted', 'granted'])
   const rival = world.request(two, x, 'EX', { owner: 'rival' })
   const job = world.request(one, other, 'EX', { owner: 'job' })
   world.settle()

@@ -22,7 +22,7 @@ export const compactMovePlants: readonly Bug[] = [
   {
     name: 'compact-copies-freed-at-install',
     file: 'packages/lock-engine/src/compact/master-copies.ts',
-    find: "group.state = 'stranded'",
+    find: "group.state = 'retained'",
     replace: "group.state = 'freed'",
     note: 'L4: a master frees the compact locks of a lost node while their clients reclaim them',
     schedule: 'compact-next-node-lost',

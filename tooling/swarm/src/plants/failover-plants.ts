@@ -153,11 +153,11 @@ export const failoverPlants: readonly Bug[] = [
     also: [
       {
         file: masterRoutes,
-        find: '  *forgetStranded(): Job {',
+        find: '  *forgetRetained(): Job {',
         replace: `  isPassed({ id, number }) {
     return this.#byId.get(id)?.[0].number > number
   }
-  *forgetStranded(): Job {`,
+  *forgetRetained(): Job {`,
       },
     ],
     note: 'a new master drops the record of a lock whose session has begun to fail over, and opens without it',

@@ -142,7 +142,7 @@ export const freeingPlants: readonly Bug[] = [
     schedule: 'failovers-in-recovery',
   },
   {
-    name: 'stranded-freed-without-reclaims-done',
+    name: 'retained-freed-without-reclaims-done',
     seed: 4,
     file: layer,
     find: '    const epoch = membership.view?.epoch ?? 0\n',
@@ -158,7 +158,7 @@ export const freeingPlants: readonly Bug[] = [
   {
     name: 'waiters-of-lost-node-dropped',
     seed: 3,
-    file: 'packages/lock-engine/src/takeover/stranded-locks.ts',
+    file: 'packages/lock-engine/src/takeover/retained-locks.ts',
     find: "copy.route !== undefined && copy.placed && copy.queue !== 'granted'",
     replace: 'false',
     note: 'a waiting request loses its place with its node',

@@ -99,7 +99,7 @@ export const lockPlants: readonly Bug[] = [
   },
   {
     name: 'value-outlives-its-dead-writer',
-    file: 'packages/lock-engine/src/takeover/stranded-locks.ts',
+    file: 'packages/lock-engine/src/takeover/retained-locks.ts',
     find: 'resource.value = invalidated(resource.value)',
     replace: 'void resource',
     note: 'the value stays valid although a node with a writer died',
@@ -131,7 +131,7 @@ export const lockPlants: readonly Bug[] = [
   {
     name: 'ghosts-block-nobody',
     seed: 4,
-    file: 'packages/lock-engine/src/takeover/stranded-locks.ts',
+    file: 'packages/lock-engine/src/takeover/retained-locks.ts',
     find: "  copy.queue = 'granted'\n  copy.resource.insert(copy)\n  return true",
     replace: '  return true',
     note: 'locks of a lost member are free before it has stopped',

@@ -1,5 +1,5 @@
 /**
- * Stranded locks: the locks of nodes that a view has removed.
+ * Retained locks: the locks of nodes that a view has removed.
  *
  * Invariant: they keep blocking others until the view is active, when the master frees them all. A
  * partitioned node may not know that it was evicted, and its programs keep using their locks until their
@@ -15,16 +15,16 @@ import type { Job } from '../services/long-work.ts'
 
 /**
  * Stops granting to a removed node. A queued call of a session that can fail over keeps its position for a
- * reclaim; any other call ends. Returns true if the lock stays, stranded.
+ * reclaim; any other call ends. Returns true if the lock is retained.
  */
-export function strand(copy: MasterCopy): boolean {
+export function retain(copy: MasterCopy): boolean {
   if (copy.route !== undefined && copy.placed && copy.queue !== 'granted') {
-    noteSurvival(copy, { stranded: true })
+    noteSurvival(copy, { retained: true })
     return true
   }
   const isUnlocking = copy.resource.unlocking?.has(copy) === true
   copy.resource.end(copy)
-  noteSurvival(copy, { stranded: true })
+  noteSurvival(copy, { retained: true })
   if (isUnlocking) return copy.granted !== undefined || copy.route !== undefined
   copy.wanted = undefined
   if (copy.granted === undefined) return false
@@ -34,12 +34,12 @@ export function strand(copy: MasterCopy): boolean {
 }
 
 /**
- * Frees stranded locks. A holder of PW or EX may have been about to write a newer value. So the value block is
+ * Frees retained locks. A holder of PW or EX may have been about to write a newer value. So the value block is
  * marked not valid, whether or not the holder used it.
  */
-export function* freeStranded(stranded: readonly MasterCopy[]): Job<Iterable<Resource>> {
+export function* freeRetained(retained: readonly MasterCopy[]): Job<Iterable<Resource>> {
   const resources = new BusyMap<Resource, Resource>()
-  for (const copy of stranded) {
+  for (const copy of retained) {
     const { resource } = copy
     resource.remove(copy)
     // A sweep that is under way must not free the lock again.

@@ -24,7 +24,7 @@ const ANSWER_MS: Millis = 1_000
 const POLL_MS: Millis = 3_000
 const RECHECK_MS: Millis = 300_000
 
-interface Sighting {
+interface SeenCluster {
   readonly id: string
   readonly address: string
 }
@@ -102,7 +102,7 @@ export class ClusterWatch {
   async #survey(own: string, missed: readonly string[] = []): Promise<Verdict> {
     if (this.#given.length < 2) return undefined
     const addresses = [...new Set([own, ...this.#given])].filter((one) => !missed.includes(one))
-    const early: (Sighting | undefined)[] = []
+    const early: (SeenCluster | undefined)[] = []
     const answers = addresses.map((address) => this.#ask(address))
     const noted = answers.map(async (answer, at) => {
       early[at] = await answer
@@ -117,7 +117,7 @@ export class ClusterWatch {
     return undefined
   }
 
-  async #judge(seen: Sighting | undefined): Promise<Verdict> {
+  async #judge(seen: SeenCluster | undefined): Promise<Verdict> {
     const knownId = this.#knownId ?? seen?.id
     const isNew = seen !== undefined && knownId !== undefined && seen.id !== knownId
     this.#knownId = knownId
@@ -155,7 +155,7 @@ export class ClusterWatch {
     )
   }
 
-  async #ask(address: string): Promise<Sighting | undefined> {
+  async #ask(address: string): Promise<SeenCluster | undefined> {
     const signal = this.#watching
     this.#askAt.set(address, performance.now() + RECHECK_MS)
     const port = await this.#dial(address, signal).catch(() => undefined)

@@ -152,7 +152,7 @@ interface Deaths {
   formerCluster: FormerCluster | undefined
   /** Since when this host has known, and has watched, a record that may be a backup of its former cluster. */
   formerSince: { readonly known: Instant; readonly watched: Instant } | undefined
-  /** Since when this host has watched the record (`../register/sighting.ts`). */
+  /** Since when this host has watched the record (`../register/last-seen.ts`). */
   watchedSince?: Instant
   /** When a process of this machine began to write the record that was found last. */
   writtenAt: Instant | undefined

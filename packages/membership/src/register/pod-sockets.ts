@@ -9,16 +9,17 @@ import { parseObject } from '../model/json.ts'
 import type { RegisterRequest } from '../model/outputs.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
 import { call, fileOf, type Host, type Steps } from './io.ts'
-import { nextSighting, type Sighting } from './sighting.ts'
+import { nextLastSeen, type LastSeen } from './last-seen.ts'
 
 /** The path of a Unix socket has at most 107 bytes. */
 const SOCKET_NAME = /^\w{1,32}$/
-const SIGHTING = 'sighting.1'
+/** The stem of the file that holds `LastSeen`. */
+const LAST_SEEN = 'sighting.1'
 
 export class PodSockets {
   readonly #host: Host
   #own: string | undefined
-  #sighting: Sighting | undefined
+  #lastSeen: LastSeen | undefined
 
   constructor(host: Host) {
     this.#host = host
@@ -45,30 +46,30 @@ export class PodSockets {
   }
 
   /**
-   * Adds the record that a request has found or written to what the pod has seen. A sighting without a mark may be of
+   * Adds the record that a request has found or written to what the pod has seen. A file without a mark may be of
    * any cluster, so the last write that a member knew of, `known`, takes its place.
    */
   see(
     request: RegisterRequest,
     record: SharedRecord | undefined,
-    known: () => Sighting | undefined,
-  ): Sighting {
-    const [{ pod }, name] = [this.#host, fileOf(this.#host, SIGHTING)]
+    known: () => LastSeen | undefined,
+  ): LastSeen {
+    const [{ pod }, name] = [this.#host, fileOf(this.#host, LAST_SEEN)]
     const stored = parseObject(pod.read(name))
-    if ('era' in stored) this.#sighting = stored as Sighting
-    const last = this.#sighting ?? (pod.read(`${SIGHTING}.json`) ? known() : undefined)
-    this.#sighting = nextSighting(last, request, record, this.#host.now())
-    pod.write(name, JSON.stringify(this.#sighting))
-    return this.#sighting
+    if ('era' in stored) this.#lastSeen = stored as LastSeen
+    const last = this.#lastSeen ?? (pod.read(`${LAST_SEEN}.json`) ? known() : undefined)
+    this.#lastSeen = nextLastSeen(last, request, record, this.#host.now())
+    pod.write(name, JSON.stringify(this.#lastSeen))
+    return this.#lastSeen
   }
 
   /** Leaves only what the next container needs: a running watch, and what belongs to other sockets. */
   close(): void {
-    const [{ pod, mark }, sighting] = [this.#host, fileOf(this.#host, SIGHTING)]
+    const [{ pod, mark }, file] = [this.#host, fileOf(this.#host, LAST_SEEN)]
     this.#unmark(this.#own)
     const ofCluster = pod.names().filter((name) => name.includes(mark?.() ?? ''))
-    const isLast = ofCluster.every((name) => name === sighting || name === this.#own)
-    if (isLast && this.#sighting?.watch === undefined) pod.remove(sighting)
+    const isLast = ofCluster.every((name) => name === file || name === this.#own)
+    if (isLast && this.#lastSeen?.watch === undefined) pod.remove(file)
   }
 
   /** A socket has no content, so an empty file beside it carries its mark. */

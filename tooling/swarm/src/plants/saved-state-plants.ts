@@ -54,7 +54,7 @@ const bugs: readonly Bug[] = [
     schedule: 'stalled-in-removal-alone',
   },
   {
-    name: 'clusters-share-a-sighting',
+    name: 'clusters-share-the-last-seen',
     file: `${register}/io.ts`,
     find: 'return mark === undefined ?',
     replace: "return mark === undefined || stem === 'sighting.1' ?",

@@ -137,7 +137,7 @@ export const storeDeathPlants: readonly Bug[] = [
   {
     name: 'pod-forgets-record',
     seed: 12,
-    file: `${folder}/register/sighting.ts`,
+    file: `${folder}/register/last-seen.ts`,
     find: 'precedes(versionOf(record), seen)',
     replace: 'false',
     note: 'a death in the pod counts for an older record',
@@ -162,7 +162,7 @@ export const storeDeathPlants: readonly Bug[] = [
   },
   {
     name: 'start-resets-watch',
-    file: `${folder}/register/sighting.ts`,
+    file: `${folder}/register/last-seen.ts`,
     find: 'goesOn ? watch.since : now',
     replace: 'now',
     note: 'each container repeats the start-up delay',
@@ -170,7 +170,7 @@ export const storeDeathPlants: readonly Bug[] = [
   },
   {
     name: 'watch-spans-gap',
-    file: `${folder}/register/sighting.ts`,
+    file: `${folder}/register/last-seen.ts`,
     find: ' && now - watch.until <= usualMs',
     replace: '',
     note: 'the start-up delay runs while nobody watches',

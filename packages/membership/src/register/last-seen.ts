@@ -11,7 +11,7 @@ import type { RegisterRequest } from '../model/outputs.ts'
 import { precedes, type SharedRecord, versionOf } from '../model/shared-record.ts'
 
 /** What the processes of one pod have seen of the cluster's record. */
-export interface Sighting {
+export interface LastSeen {
   /** The era and the sequence number of the newest record. */
   readonly era: number
   readonly serial: number
@@ -19,12 +19,12 @@ export interface Sighting {
 }
 
 /** `record`: what the request has found or written. `now`: by a monotonic clock of the whole pod. */
-export function nextSighting(
-  last: Sighting | undefined,
+export function nextLastSeen(
+  last: LastSeen | undefined,
   { seat, swap, withinMs, usualMs = withinMs }: RegisterRequest,
   record: SharedRecord | undefined,
   now: Instant,
-): Sighting {
+): LastSeen {
   const stamp = record?.stamp ?? ''
   const isOwn = swap?.next.stamp === stamp
   const { era, serial } = last && !isOwn && isRolledBack(last, record) ? last : versionOf(record)
@@ -35,6 +35,6 @@ export function nextSighting(
 }
 
 /** True when the pod has seen a newer record. The dead members of this one may then have successors. */
-export function isRolledBack(seen: Sighting, record: SharedRecord | undefined): boolean {
+export function isRolledBack(seen: LastSeen, record: SharedRecord | undefined): boolean {
   return precedes(versionOf(record), seen)
 }

@@ -30,7 +30,7 @@ import {
 import { customTransport, loadTransport } from '@holdfast/transport/internal/sockets'
 import { delay } from '@holdfast/transport/timers'
 import { webSocketTransport } from '@holdfast/transport-ws'
-import type { Backing } from './backing.ts'
+import type { Backend } from './backend.ts'
 import type { JoinOptions } from './options.ts'
 import { clusterView } from './view.ts'
 
@@ -50,10 +50,10 @@ export interface IncarnationEnd {
 
 export async function startIncarnation(
   options: IncarnationOptions,
-  backing: Backing,
+  backend: Backend,
 ): Promise<MemberIncarnation> {
   const { cluster, name: node, listen = {}, peerToken, tls, transport: custom } = options
-  const { host, peerKeys } = backing
+  const { host, peerKeys } = backend
   const identity: PeerIdentity = {
     cluster,
     node,
@@ -73,7 +73,7 @@ export async function startIncarnation(
     throw error
   })
   const address = options.advertise ?? (custom ? listened : reachable(listened, place.host, host))
-  const started = new MemberIncarnation(options, backing, transport, address)
+  const started = new MemberIncarnation(options, backend, transport, address)
   accept = (channel) => started.accept(channel)
   return started
 }
@@ -86,7 +86,7 @@ function reachable(listened: string, bound: string, host: string): string {
 
 export class MemberIncarnation {
   readonly #options: IncarnationOptions
-  readonly #backing: Backing
+  readonly #backend: Backend
   readonly #transport: Transport
   readonly #clock = createSystemClock()
   readonly #guard = createClockGuard(this.#clock)
@@ -106,7 +106,7 @@ export class MemberIncarnation {
 
   constructor(
     options: IncarnationOptions,
-    backing: Backing,
+    backend: Backend,
     transport: Transport,
     address: string,
   ) {
@@ -114,12 +114,12 @@ export class MemberIncarnation {
     const { data } = options
     const clock = this.#clock
     this.#options = options
-    this.#backing = backing
+    this.#backend = backend
     this.#transport = transport
     this.#machine = createMembership({
-      ...backing.options(),
+      ...backend.options(),
       cluster,
-      self: { node, incarnation, address, votes: backing.votes, ...(data && { data }) },
+      self: { node, incarnation, address, votes: backend.votes, ...(data && { data }) },
       founded: foundingTime(),
       random: createRandom(randomBytes(16).toString('hex')),
       ...(options.timing && { timing: TIMINGS[options.timing] }),
@@ -206,7 +206,7 @@ export class MemberIncarnation {
   }
 
   #execute(output: MembershipOutput): void {
-    void this.#backing.serve(output)?.then((answer) => this.#driver.push(answer))
+    void this.#backend.serve(output)?.then((answer) => this.#driver.push(answer))
     switch (output.kind) {
       case 'send':
         this.#peers.send(output.to, { datagrams: [output.message] })
@@ -258,7 +258,7 @@ export class MemberIncarnation {
     if (this.#isOver) return
     this.#isOver = true
     this.#driver.stop()
-    this.#backing.noteEnd?.(this.#transport.local)
+    this.#backend.noteEnd?.(this.#transport.local)
     void this.#closeAll().then(() => this.#over.resolve(end))
     this.#report(undefined, false)
   }

@@ -3,7 +3,7 @@ import { checkNodeVersion } from '@holdfast/primitives/internal'
 import { defaultName } from '@holdfast/store/internal/own-place'
 import { resolveTransport } from '@holdfast/transport/internal/sockets'
 import { queueMicrotask } from '@holdfast/transport/timers'
-import { type Backing, storeBacking, voterBacking } from './backing.ts'
+import { type Backend, storeBackend, voterBackend } from './backend.ts'
 import { type IncarnationOptions, type MemberIncarnation, startIncarnation } from './incarnation.ts'
 import {
   checkOptions,
@@ -59,13 +59,13 @@ export async function joinCluster(given: JoinOptions): Promise<Member> {
     ...(transport && { transport: resolveTransport(transport) }),
     data: data === undefined ? undefined : encodeData(data),
   }
-  const backing = await (store
-    ? storeBacking(store, cluster, checked)
-    : voterBacking(name, checked))
+  const backend = await (store
+    ? storeBackend(store, cluster, checked)
+    : voterBackend(name, checked))
   try {
-    return new RunningMember(options, backing, await startIncarnation(options, backing))
+    return new RunningMember(options, backend, await startIncarnation(options, backend))
   } catch (error) {
-    await backing.close()
+    await backend.close()
     throw error
   }
 }
@@ -77,26 +77,26 @@ class RunningMember implements Member {
   #data: string | undefined
   #stopRequest: 'left' | 'closed' | undefined
 
-  constructor(options: IncarnationOptions, backing: Backing, start: MemberIncarnation) {
+  constructor(options: IncarnationOptions, backend: Backend, start: MemberIncarnation) {
     this.name = options.name
     this.#incarnation = start
     this.#data = options.data
-    this.stopped = this.#run(options, backing)
+    this.stopped = this.#run(options, backend)
       .catch((error: unknown) => ({ why: 'halted', reason: String(error) }) as const)
       .then(async (end) => {
-        await backing.close()
+        await backend.close()
         return end
       })
   }
 
   /** Later incarnations adopt the cluster's timing, regardless of the options. */
-  async #run({ timing, ...rest }: IncarnationOptions, backing: Backing): Promise<MemberEnd> {
+  async #run({ timing, ...rest }: IncarnationOptions, backend: Backend): Promise<MemberEnd> {
     const options = { ...rest, hadTiming: timing !== undefined }
     for (;;) {
       const { why, reason } = await this.#incarnation.ended
       if (why !== 'evicted') return { why, reason }
       if (this.#stopRequest === undefined)
-        this.#incarnation = await startIncarnation(options, backing)
+        this.#incarnation = await startIncarnation(options, backend)
       if (this.#data !== undefined) this.#incarnation.publish(this.#data)
       if (this.#stopRequest === undefined) continue
       this.#incarnation.end({ why: this.#stopRequest, reason })

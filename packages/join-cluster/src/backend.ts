@@ -17,7 +17,7 @@ import { openRegister, type PeerKeys } from '@holdfast/store/register'
 import { isLoopback } from '@holdfast/transport-ws/internal'
 import type { JoinOptions } from './options.ts'
 
-export interface Backing {
+export interface Backend {
   /** The host at which the other members reach this one. */
   readonly host: string
   readonly votes: number
@@ -31,11 +31,11 @@ export interface Backing {
   close(): Promise<void>
 }
 
-export async function storeBacking(
+export async function storeBackend(
   store: Store,
   cluster: string,
   given: JoinOptions,
-): Promise<Backing> {
+): Promise<Backend> {
   const host = await reachableHost(store, given.listen?.host)
   // A lock cluster of the same name may use this store too.
   const register = await openRegister(store, `members.${cluster}`)
@@ -59,7 +59,7 @@ export async function storeBacking(
   }
 }
 
-export async function voterBacking(name: string, given: JoinOptions): Promise<Backing> {
+export async function voterBackend(name: string, given: JoinOptions): Promise<Backend> {
   const { peers = [], dataDir: directory, quickStart, listen } = given
   const files =
     directory === undefined

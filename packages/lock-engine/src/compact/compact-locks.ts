@@ -58,9 +58,9 @@ import type { Job } from '../services/long-work.ts'
 import { CompactReader } from './compact-reader.ts'
 import { CompactTable } from './compact-table.ts'
 import { masterCopyOf, writersOf } from './full-copy.ts'
-import { ProcessCopies } from './process-copies.ts'
 import { IdleNames } from './idle-names.ts'
-import { type CopyGroup, isMasterCopy, isUnreported, CompactMasterCopies } from './master-copies.ts'
+import { CompactMasterCopies, type CopyGroup, isMasterCopy, isUnreported } from './master-copies.ts'
+import { ProcessCopies } from './process-copies.ts'
 
 /** What a holder may send about a granted lock that has no pending call. */
 const FIRST_TO_MASTER: ReadonlySet<string> = new Set(['convert', 'unlock', 'orphan'])
@@ -241,7 +241,7 @@ export class CompactLocks {
     return true
   }
 
-  // --- compacting and expanding -------------------------------------------------------------------
+  // --- compacting and expanding --------------------------------------------------------------------
 
   /** Makes the object for a name without locks. This node masters the name already, or no node does. */
   #compact(resource: ResourceName, label: string | undefined): CompactLock | undefined {

@@ -9,7 +9,7 @@ import type { QueryFilter } from '../protocol/query-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
 import type { CompactTable } from './compact-table.ts'
 import { masterCopyOf } from './full-copy.ts'
-import { isMasterCopy, type CompactMasterCopy, type CompactMasterCopies } from './master-copies.ts'
+import { type CompactMasterCopies, type CompactMasterCopy, isMasterCopy } from './master-copies.ts'
 
 interface OtherTables {
   readonly holders: HolderTable
@@ -156,7 +156,7 @@ export class CompactReader {
       if (isMasterCopy(compact)) {
         invariant(
           compact.group.copies.get(compact.number) === compact,
-          "a compact master copy is found by its route",
+          'a compact master copy is found by its route',
         )
         continue
       }

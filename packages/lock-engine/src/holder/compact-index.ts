@@ -85,7 +85,7 @@ export class CompactIndex {
     this.#registry.compactCount -= 1
   }
 
-  // --- compacting and expanding -------------------------------------------------------------------
+  // --- compacting and expanding --------------------------------------------------------------------
 
   hasFullLocksOn(root: ResourceKey): boolean {
     return this.#registry.trees.has(root)

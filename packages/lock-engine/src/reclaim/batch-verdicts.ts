@@ -6,7 +6,7 @@
  * enters that at once. So each later reclaim or request for the name meets the first claim at that holder.
  */
 import type { NodeId } from '@holdfast/primitives'
-import { isMasterCopy, type CompactMasterCopy } from '../compact/master-copies.ts'
+import { type CompactMasterCopy, isMasterCopy } from '../compact/master-copies.ts'
 import { type CompactLock, modeOf } from '../model/compact-lock.ts'
 import { nameOf, type ResourceKey, rootOf } from '../model/resource-key.ts'
 import { type ReclaimBatch, type ReclaimVerdicts, verdict } from '../protocol/route-messages.ts'
@@ -43,7 +43,11 @@ export function verdictsFor(
 }
 
 /** True if this is the very lock that the batch names. As in an open tree, a claim gains nothing else. */
-function isClaimed(compact: CompactLock, batch: ReclaimBatch, at: number): compact is CompactMasterCopy {
+function isClaimed(
+  compact: CompactLock,
+  batch: ReclaimBatch,
+  at: number,
+): compact is CompactMasterCopy {
   if (!isMasterCopy(compact) || compact.group.state === 'freed') return false
   const { route } = compact.group
   const isOfSession = route?.id === batch.route.id && route.number <= batch.route.number

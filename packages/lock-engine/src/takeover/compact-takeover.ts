@@ -6,8 +6,8 @@
  */
 
 import type { CompactLocks } from '../compact/compact-locks.ts'
-import type { ProcessCopy } from '../compact/process-copies.ts'
 import { type CopyGroup, isMasterCopy } from '../compact/master-copies.ts'
+import type { ProcessCopy } from '../compact/process-copies.ts'
 import {
   type CompactLock,
   handoverMarks,

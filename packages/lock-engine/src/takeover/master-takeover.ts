@@ -29,8 +29,8 @@ import type { Job } from '../services/long-work.ts'
 import { MovedTrees, valueRecordsOf } from './moved-trees.ts'
 import { acceptLock, type FinalWrite, finishRebuild } from './rebuild.ts'
 import { addHandover, emptyHandover, newRebuilt, type RebuiltResource } from './rebuild-state.ts'
-import type { ViewChange } from './rule.ts'
 import { freeRetained, retain } from './retained-locks.ts'
+import type { ViewChange } from './rule.ts'
 
 export class MasterTakeover {
   readonly #master: MasterServices

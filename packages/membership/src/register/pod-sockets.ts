@@ -9,7 +9,7 @@ import { parseObject } from '../model/json.ts'
 import type { RegisterRequest } from '../model/outputs.ts'
 import type { SharedRecord } from '../model/shared-record.ts'
 import { call, fileOf, type Host, type Steps } from './io.ts'
-import { nextLastSeen, type LastSeen } from './last-seen.ts'
+import { type LastSeen, nextLastSeen } from './last-seen.ts'
 
 /** The path of a Unix socket has at most 107 bytes. */
 const SOCKET_NAME = /^\w{1,32}$/

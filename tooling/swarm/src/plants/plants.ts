@@ -2,6 +2,7 @@ import { agentPlants } from './agent-plants.ts'
 import { callPlants } from './call-plants.ts'
 import { clientPlants } from './client-plants.ts'
 import { clockPlants } from './clock-plants.ts'
+import { compactFailoverPlants } from './compact-failover-plants.ts'
 import { deadlockPlants } from './deadlock-plants.ts'
 import { failoverPlants } from './failover-plants.ts'
 import { fastPathPlants } from './fast-path-plants.ts'
@@ -10,7 +11,6 @@ import { freeingPlants } from './freeing-plants.ts'
 import { libraryPlants } from './library-plants.ts'
 import { linkPlants } from './link-plants.ts'
 import { lockPlants } from './lock-plants.ts'
-import { compactMovePlants } from './compact-move-plants.ts'
 import { membershipPlants } from './membership-plants.ts'
 import type { Bug, Plant } from './plant.ts'
 import { recoveryPlants } from './recovery-plants.ts'
@@ -59,7 +59,7 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   deadlock: deadlockPlants,
   client: [...clientPlants, ...restartPlants],
   clocks: clockPlants,
-  failover: [...failoverPlants, ...freeingPlants, ...compactMovePlants],
+  failover: [...failoverPlants, ...freeingPlants, ...compactFailoverPlants],
   timeout: timeoutPlants,
   library: libraryPlants,
   links: linkPlants,

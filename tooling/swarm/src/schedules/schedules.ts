@@ -8,6 +8,7 @@ import { firstNodeLost } from './bootstrap/first-node-lost.ts'
 import { firstNodeReplaced } from './bootstrap/first-node-replaced.ts'
 import { namesakeBehindACut } from './bootstrap/namesake-behind-a-cut.ts'
 import { triedAlone } from './bootstrap/tried-alone.ts'
+import { compactFailovers } from './failover/compact-failovers.ts'
 import {
   answersDieWithNode,
   clientsDieInFailovers,
@@ -35,7 +36,6 @@ import {
 } from './failover/failovers.ts'
 import { lateRequests } from './failover/late-requests.ts'
 import { linkNodeFails } from './failover/link-node-fails.ts'
-import { compactMoves } from './failover/compact-moves.ts'
 import { lyingClient } from './failover/lying-client.ts'
 import { manyMembers } from './failover/many-members.ts'
 import { patientShutdown } from './failover/patient-shutdown.ts'
@@ -223,7 +223,7 @@ export const schedules: readonly Schedule[] = [
   clientsCloseInFailovers,
   failoverNeverEnds,
   busyRecovery,
-  ...compactMoves,
+  ...compactFailovers,
   sideRenewals,
   patientShutdown,
   ...timeoutBounds,

@@ -1,6 +1,6 @@
 /**
  * The failover schedules again, with many plain locks that are mostly alone on their names. Those stay compact
- * over a move, and travel in batches. Chunks are tiny, so faults and other clients fall between them.
+ * over a failover, and travel in batches. Chunks are tiny, so faults and other clients fall between them.
  */
 import { optionNames, type WorkloadOptions } from '../../client/behaviours/workload.ts'
 import type { Schedule } from '../script/schedule.ts'
@@ -60,7 +60,7 @@ const unlocksMissTheLeaver: Schedule = inRounds({
   },
 })
 
-export const compactMoves: readonly Schedule[] = [
+export const compactFailovers: readonly Schedule[] = [
   oneNodeFails,
   brokenFailovers,
   failoversInFaults,

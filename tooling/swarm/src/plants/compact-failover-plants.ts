@@ -1,7 +1,7 @@
 import type { Bug } from './plant.ts'
 
 /** Bugs in the failover of locks that stay compact. */
-export const compactMovePlants: readonly Bug[] = [
+export const compactFailoverPlants: readonly Bug[] = [
   {
     name: 'appointment-not-entered',
     file: 'packages/lock-engine/src/reclaim/batch-verdicts.ts',

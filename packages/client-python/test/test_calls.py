@@ -138,4 +138,6 @@ def test_settings_apply_to_later_locks(name):
                 pass
     finally:
         configure()
-    assert {"billing", "pytest"} <= {one["name"] for one in programs if one["pid"] == os.getpid()}
+    # Another test's session has no pid until its program has introduced itself.
+    names = {one["name"] for one in programs if one.get("pid") == os.getpid()}
+    assert {"billing", "pytest"} <= names

@@ -20,6 +20,16 @@ test('no two bugs have one name', () => {
   expect(new Set(plants.map(({ name }) => name)).size).toBe(plants.length)
 })
 
+test('each rule of session failover has a bug whose note begins with it', () => {
+  const page = readFileSync(new URL('packages/session/docs/failover.md', root), 'utf8')
+  const nodes = page.split('\n## ').find((section) => section.startsWith('The nodes')) ?? ''
+  const lettered = [...page.matchAll(/^\| ([A-Z]\d+), /gm)].map(([, rule]) => rule)
+  const numbered = [...nodes.matchAll(/^(\d+)\. /gm)].map(([, rule]) => `Rule ${rule}`)
+  expect([lettered[0], numbered[0]]).toEqual(['C1', 'Rule 1'])
+  const planted = new Set(plants.map(({ note }) => note.split(':')[0]))
+  expect([...lettered, ...numbered].filter((rule) => !planted.has(rule))).toEqual([])
+})
+
 test('every script that is named exists', () => {
   for (const { schedule } of plants) {
     if (schedule !== undefined) expect(findSchedule(schedule).name).toBe(schedule)

@@ -9,6 +9,7 @@ import { createFairOrder } from './fair-order.ts'
 import { createFirstOutcome } from './first-outcome.ts'
 import { createKeptPlaces } from './kept-places.ts'
 import type { KnownLocks } from './known-locks.ts'
+import { createLinkSteps } from './link-steps.ts'
 import { createLockspaces } from './lockspaces.ts'
 import { createNoActAfterEviction } from './no-act-after-eviction.ts'
 import { createOneCompletion } from './one-completion.ts'
@@ -48,6 +49,7 @@ export function createCheckers(
     createServiceExclusion(),
     createTrustedLocks(),
     createRouteSteps(),
+    createLinkSteps(),
     createKeptPlaces(isExempt),
     createTokensRise(),
     createValueBlock(isExempt),

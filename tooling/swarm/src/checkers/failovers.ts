@@ -10,7 +10,7 @@ const NAME = 'failovers'
 /**
  * Checks one session's failovers from the traffic on its connections, on the client's clock. The client's
  * lease never outlasts the one granted by its current node, or named to it. The client reclaims nothing after a gap between
- * leases. No master lacks a lock that the client reclaims in time.
+ * leases, and a failover never shortens its lease. No master lacks a lock that the client reclaims in time.
  */
 export class FailoverChecker {
   readonly #client: string
@@ -49,6 +49,12 @@ export class FailoverChecker {
   assertWithinLease(trustedUntil: Instant): void {
     if (trustedUntil <= this.#leasedUntil) return
     throw new Violation(NAME, `${this.#client} trusts for longer than its node has promised`)
+  }
+
+  /** Call this after each input that the session has outlived with its locks, except a clock jump (C2). */
+  assertNotShortened(before: Instant, after: Instant): void {
+    if (after >= before) return
+    throw new Violation(NAME, `${this.#client} has lost ${before - after} ms of its lease`)
   }
 
   /** Call this when the client receives the end of its session while its lease is still valid. */

@@ -9,7 +9,7 @@ const NAME = 'first-outcome'
 
 /**
  * A call has one outcome across session failovers. No node refuses a replayed conversion or unlock that was
- * already executed through the session's previous node. No client replays calls whose original outcome the
+ * already executed through the session's previous node, or through a link. No client replays calls whose original outcome the
  * new node cannot determine.
  */
 export function createFirstOutcome(isExempt: IsExempt = createExemptions()): Checker {
@@ -17,7 +17,7 @@ export function createFirstOutcome(isExempt: IsExempt = createExemptions()): Che
   /** Per session secret: the session's conversions and unlocks, and whether a node has executed each. */
   const changes = new DefaultMap<string, Map<number, boolean>>(() => new Map())
   const changesOf = (session: number): Map<number, boolean> | undefined => {
-    const route = routes.get(session)
+    const route = routes.partOf(session)
     return route && changes.of(route.secret)
   }
   /** The locks whose request a node has refused for its capacity, each as `session/lock`. */

@@ -22,7 +22,7 @@ interface Request {
 
 /**
  * A waiting request keeps the queue position reported to its client, across session failovers and the death
- * of its master.
+ * of its master. So does one that was first sent over a link.
  */
 export function createKeptPlaces(isExempt: IsExempt = createExemptions()): Checker {
   const routes = new KnownRoutes()
@@ -46,12 +46,12 @@ export function createKeptPlaces(isExempt: IsExempt = createExemptions()): Check
     },
     onCall(fact) {
       routes.onCall(fact)
-      const secret = routes.get(fact.session)?.secret
+      const secret = routes.partOf(fact.session)?.secret
       if (secret !== undefined) take(bySecret.of(secret), fact.session, fact.call)
     },
     onEvent({ process, session, event }) {
       if (event.kind !== 'queued' || event.place === undefined) return
-      const request = bySecret.get(routes.get(session)?.secret ?? '')?.get(event.lock)
+      const request = bySecret.get(routes.partOf(session)?.secret ?? '')?.get(event.lock)
       if (request?.call !== event.call || request.named?.session !== session) return
       if (event.place === request.named.place) return
       const deadlocksSince = denials - request.denials

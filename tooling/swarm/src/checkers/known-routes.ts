@@ -40,13 +40,19 @@ export class KnownRoutes {
     confirmed.highest = Math.max(confirmed.highest, route.number)
   }
 
+  /** `undefined` for a link. */
   get(session: number): KnownRoute | undefined {
     return this.#bySession.get(session)
   }
 
+  /** The route to which this session belongs, as its home or as one of its links. */
+  partOf(session: number): Pick<KnownRoute, 'secret' | 'number'> | undefined {
+    return this.#bySession.get(session) ?? this.#links.get(session)
+  }
+
   /** True when some node has received the `confirm` of a later route. */
   isReplaced(session: number): boolean {
-    const route = this.#bySession.get(session) ?? this.#links.get(session)
+    const route = this.partOf(session)
     return route !== undefined && route.number < this.#confirmed.of(route.secret).highest
   }
 }

@@ -1,7 +1,7 @@
 import { OWN_CANCEL } from '@holdfast/node/internal/rights'
 import type { Incarnation } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
-import { KEEPALIVE_CALL, type LockMode, type Outcome } from '@holdfast/session/internal'
+import type { LockMode, Outcome } from '@holdfast/session/internal'
 import { DefaultMap } from '../base/default-map.ts'
 import { type Checker, Violation } from './checker.ts'
 
@@ -50,8 +50,6 @@ export function createOneCompletion(): Checker {
       if (call.kind === 'ping' || call.kind === 'close' || call.call === Number.MAX_SAFE_INTEGER)
         return
       const record = sessions.of(process.incarnation).of(session)
-      // A keepalive thread gives each of its queries the same id.
-      if (call.call === KEEPALIVE_CALL) record.done.delete(call.call)
       record.open.set(call.call, call)
       if (call.kind === 'cancel' && call.subtree) record.cancelledDuring.set(call.call, new Set())
       // A call sent after the unlock of its lock may also complete after it.

@@ -321,7 +321,7 @@ class VirtualClient implements Client {
         break
       case 'ended':
         // The node may or may not learn that the client knows of the end.
-        this.#end(this.#setup.random.chance(3, 4) ? 0 : undefined)
+        this.#end(this.#setup.deliversClose || this.#setup.random.chance(3, 4) ? 0 : undefined)
         break
     }
   }

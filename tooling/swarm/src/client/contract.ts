@@ -79,6 +79,8 @@ export interface ClientSetup {
   readonly hasThread: boolean
   /** True if that thread asks for no extension of the lease, as with `mayBlockMs`. */
   readonly limitsBlocks?: boolean
+  /** True if the process never exits before it has delivered a `close`. */
+  readonly deliversClose?: boolean
   /** The mean lifetime of a connection that is broken at random, ms. Default 4,000. */
   readonly connectionMs?: Millis | undefined
   /** True when a session that can fail over must keep its locks through all faults of the world. */

@@ -158,6 +158,11 @@ export class VirtualSession {
     return this.#checker.held.size > 0
   }
 
+  /** Unlike `holdsLocks`, this does not lag behind the outputs that the client has still to hear. */
+  get #hasLocks(): boolean {
+    return !this.hasEnded && this.#machine.ledger.heldCount > 0
+  }
+
   /** Gives up on a node that opens no session, as the client library does. */
   #awaitOpening(): void {
     const { at, now, process, limits } = this.#setup
@@ -195,7 +200,11 @@ export class VirtualSession {
     const isOfRoute = !('connection' in input) || this.transport.isRoute(input.connection ?? 0)
     if (input.kind === 'event' && input.event.kind === 'closed' && isOfRoute && this.isTrusted)
       this.transport.failovers.assertKept(this.#setup.isExempt, input.event.detail)
+    const { trustedUntil } = this.#machine
+    const hadLocks = this.#hasLocks
     this.#machine.handle(input, now)
+    if (hadLocks && this.#hasLocks && input.kind !== 'clock-jumped')
+      this.transport.failovers.assertNotShortened(trustedUntil, this.#machine.trustedUntil)
     if (this.#mustEnd && !this.hasEnded && input.kind !== 'call') {
       throw new Violation('client-session', `${name} slept, and went on to trust its locks`)
     }

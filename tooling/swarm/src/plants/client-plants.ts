@@ -61,7 +61,7 @@ export const clientPlants: readonly Bug[] = [
     file: lease,
     find: 'this.extend(update.at, update.authorityMs)',
     replace: 'this.extend(update.at, this.#leaseMs)',
-    note: 'a program that has blocked trusts its locks for a whole lease, although the node may act for a shorter time',
+    note: 'C9: a program that has blocked trusts its locks for a whole lease, although the node may act for a shorter time',
     schedule: 'sleepy-clients',
   },
   {

@@ -20,19 +20,11 @@ export const failoverPlants: readonly Bug[] = [
   },
   {
     name: 'loop-bridges-a-gap',
-    seed: 219,
     file: 'packages/session/src/failover/failover.ts',
     find: 'now < this.conn.lease.until || this.ledger.isEmpty',
     replace: 'now < this.conn.lease.until || this.ledger.isEmpty || this.isBlocked',
-    also: [
-      {
-        file: 'packages/session/src/failover/failover.ts',
-        find: '!this.isBlocked && this.#outlivesHome',
-        replace: 'this.#outlivesHome',
-      },
-    ],
     note: "C8: another node's pong bridges an expiry during a long loop",
-    schedule: 'long-loops',
+    schedule: 'loop-over-the-expiry',
   },
   {
     name: 'side-lease-unrecorded',
@@ -49,7 +41,7 @@ export const failoverPlants: readonly Bug[] = [
     file: 'packages/session/src/ledger/mirror.ts',
     find: 'else if (mayChangeLocks(open))',
     replace: 'else if (false)',
-    note: 'the keepalive thread reclaims a lock as it was before a call that the node has executed',
+    note: 'C10: the keepalive thread reclaims a lock as it was before a call that the node has executed',
     schedule: 'side-renewals',
   },
   {
@@ -57,11 +49,12 @@ export const failoverPlants: readonly Bug[] = [
     file: 'packages/session/src/failover/shared-session.ts',
     find: '!this.#memory.claim()',
     replace: 'false',
-    note: 'a program goes on with its old route after its keepalive thread has failed over',
+    note: 'C10: a program goes on with its old route after its keepalive thread has failed over',
     schedule: 'side-renewals',
   },
   {
     name: 'side-renews-the-ended',
+    seed: 3,
     file: pings,
     find: 'lifetimes.grantLease(renewed.session, now) : 0',
     replace: 'lifetimes.grantLease(renewed.session, now) : this.#context.authorityMs(now)',
@@ -73,15 +66,46 @@ export const failoverPlants: readonly Bug[] = [
     file: 'packages/session/src/failover/failover.ts',
     find: 'now < this.conn.lease.until || this.ledger.isEmpty',
     replace: 'true',
-    note: 'a client reclaims although no node has promised anything for a while',
+    note: 'C1: a client reclaims although no node has promised anything for a while',
     schedule: 'next-node-lost',
+  },
+  {
+    name: 'last-route-closed',
+    file: 'packages/session/src/failover/failover.ts',
+    find: 'last.hangUp({ close: false })',
+    replace: 'last.hangUp({ close: true })',
+    note: 'C3: a client sends `close` on the route that it leaves, and that node frees the locks',
+    schedule: 'rolling-restarts',
+  },
+  {
+    name: 'new-calls-before-resumed',
+    file: 'packages/session/src/failover/failover.ts',
+    find: "return this.#phase === 'serving' && this.#replay",
+    replace: "return ['serving', 'resuming'].includes(this.#phase) && this.#replay",
+    note: 'C4: a client sends new calls while the masters still reclaim its locks',
+    schedule: 'broken-failovers',
+  },
+  {
+    name: 'calls-before-the-ledger',
+    file: 'packages/session/src/failover/replay.ts',
+    find: '  yield* entries(ledger, now)\n',
+    replace: '',
+    also: [
+      {
+        file: 'packages/session/src/failover/replay.ts',
+        find: '  for (let at = 0; at < places.length;',
+        replace: '  yield* entries(ledger, now)\n  for (let at = 0; at < places.length;',
+      },
+    ],
+    note: 'C4: a client repeats its unanswered calls before it has named their locks',
+    schedule: 'broken-failovers',
   },
   {
     name: 'newcomer-promises',
     file: routeCalls,
     find: '!isWelcome || !routes.barrier.takesAttaches',
     replace: '!isWelcome',
-    note: 'a node takes a session while some members do not know that node, so their roll calls miss it',
+    note: 'Rule 1: a node takes a session while some members do not know that node, so their roll calls miss it',
     schedule: 'newcomer-unknown',
   },
   {
@@ -91,7 +115,7 @@ export const failoverPlants: readonly Bug[] = [
     replace: `const route = this.#context.routes.table.get(session)
     if (route !== undefined) route.isGivenUp = true
     this.#endedSessions.confirm(session)`,
-    note: 'a node that is left behind takes the end of a connection for the end of a program that has failed over',
+    note: 'Rule 7: a node that is left behind takes the end of a connection for the end of a program that has failed over',
     schedule: 'node-left-behind',
   },
   {
@@ -100,7 +124,7 @@ export const failoverPlants: readonly Bug[] = [
     file: routes,
     find: '    this.table.delete(route)\n    this.#onFinished(route)\n',
     replace: '    this.table.delete(route)\n    this.#answerDue(route.id)\n',
-    note: 'a session that closes in its failover keeps the names of a dead node closed',
+    note: 'Rule 6: a session that closes in its failover keeps the names of a dead node closed',
     schedule: 'clients-close-in-failovers',
   },
   {
@@ -108,7 +132,7 @@ export const failoverPlants: readonly Bug[] = [
     file: routes,
     find: 'if (overdue !== undefined) this.ban(overdue.id, TOO_SLOW)',
     replace: '',
-    note: 'a session that begins its failover again and again keeps the names of a dead node closed',
+    note: 'Rule 8: a session that begins its failover again and again keeps the names of a dead node closed',
     schedule: 'failover-never-ends',
   },
   {
@@ -116,7 +140,7 @@ export const failoverPlants: readonly Bug[] = [
     file: routeCalls,
     find: 'routes.limit.begin(route, now)',
     replace: 'routes.rounds.begin(FAILOVER, route, () => {})',
-    note: 'an attach ends the last route, on which the client may still rely',
+    note: 'Rule 2: an attach ends the last route, on which the client may still rely',
     schedule: 'broken-failovers',
   },
   {
@@ -124,7 +148,7 @@ export const failoverPlants: readonly Bug[] = [
     file: routes,
     find: ' && route.number <= message.route',
     replace: '',
-    note: 'the late round of an earlier failover ends the present route',
+    note: 'Rule 2: the late round of an earlier failover ends the present route',
     schedule: 'broken-failovers',
   },
   {
@@ -132,7 +156,7 @@ export const failoverPlants: readonly Bug[] = [
     file: 'packages/lock-engine/src/reclaim/reclaims.ts',
     find: 'while (entry !== undefined && entry.compact.size + entry.locks.size > 0) {',
     replace: 'while (false) {',
-    note: 'the last node could report a lock that the client has given back since',
+    note: 'Rule 2: the last node could report a lock that the client has given back since',
     schedule: 'broken-failovers',
   },
   {
@@ -140,7 +164,7 @@ export const failoverPlants: readonly Bug[] = [
     file: routes,
     find: 'this.#node.replace(route.session)\n      this.#startPoll(route)',
     replace: 'this.#node.replace(route.session)\n      this.#node.free(route.session)',
-    note: 'the last node sweeps before the client has reclaimed',
+    note: 'Rule 2: the last node sweeps before the client has reclaimed',
     schedule: 'broken-failovers',
   },
   {
@@ -177,7 +201,7 @@ export const failoverPlants: readonly Bug[] = [
     file: routes,
     find: 'if (mayLeaveOrphan) this.rounds',
     replace: 'if (false) this.rounds',
-    note: 'P4: a persistent request of the last route arrives after the end of its session, and leaves an orphan',
+    note: 'Rule 2: a persistent request of the last route arrives after the end of its session, and leaves an orphan',
     schedule: 'late-requests',
   },
   {
@@ -185,7 +209,7 @@ export const failoverPlants: readonly Bug[] = [
     file: 'packages/recovery/src/failover/broadcast-rounds.ts',
     find: 'round.waitsFor.size > 0',
     replace: '(round.what !== FAILOVER && round.waitsFor.size > 0)',
-    note: 'the replay begins while the last node still has its records',
+    note: 'Rule 2: the replay begins while the last node still has its records',
     schedule: 'broken-failovers',
   },
   {
@@ -193,7 +217,7 @@ export const failoverPlants: readonly Bug[] = [
     file: routeCalls,
     find: "enqueue({ kind: 'reclaims-end', session })",
     replace: "enqueue({ kind: 'reclaims-end', session })\n      this.#serve(route)",
-    note: 'a route lets the last one sweep while its reclaims are on their way',
+    note: 'Rule 3: a route lets the last one sweep while its reclaims are on their way',
     schedule: 'broken-failovers',
   },
   {
@@ -201,7 +225,7 @@ export const failoverPlants: readonly Bug[] = [
     file: holder,
     find: 'pending.order = place',
     replace: '',
-    note: 'a waiting request goes to the tail when its node and its master are lost',
+    note: 'Rule 3: a waiting request goes to the tail when its node and its master are lost',
     schedule: 'all-crash-in-grace',
   },
   {
@@ -243,7 +267,7 @@ export const failoverPlants: readonly Bug[] = [
     file: 'packages/lock-engine/src/master/operations.ts',
     find: 'message.call !== undefined && message.call <= copy.grantedCall',
     replace: 'false',
-    note: 'a master carries out a conversion again whose answer was lost with the last route',
+    note: 'Rule 3: a master carries out a conversion again whose answer was lost with the last route',
     schedule: 'late-conversions',
   },
   {
@@ -293,7 +317,7 @@ export const failoverPlants: readonly Bug[] = [
         replace: '',
       },
     ],
-    note: 'a master believes a reclaim of a name that nobody masters, although no view has changed',
+    note: 'Rule 3: a master believes a reclaim of a name that nobody masters, although no view has changed',
     schedule: 'lying-client',
   },
   {

@@ -23,7 +23,7 @@ export const freeingPlants: readonly Bug[] = [
     file: routes,
     find: letGo,
     replace: "route.phase === 'serving'",
-    note: 'a node frees the locks when its own promise ends, although the client trusts another node',
+    note: 'Rule 5: a node frees the locks when its own promise ends, although the client trusts another node',
     schedule: 'slow-failovers',
   },
   {
@@ -31,7 +31,7 @@ export const freeingPlants: readonly Bug[] = [
     file: routes,
     find: letGo,
     replace: "route.isGivenUp || route.phase !== 'serving'",
-    note: 'a node frees what a client has reclaimed there, when that client has failed over again',
+    note: 'Rule 5: a node frees what a client has reclaimed there, when that client has failed over again',
     schedule: 'broken-failovers',
   },
   {
@@ -39,8 +39,17 @@ export const freeingPlants: readonly Bug[] = [
     file: lifetimes,
     find: 'end(session)) this.#freeAt(session, this.#leases.until(session) ?? now)',
     replace: 'end(session)) this.#freeAt(session, now)',
-    note: 'a node calls the roll when a connection ends, and the client has not attached elsewhere yet',
+    note: 'Rule 5: a node calls the roll when a connection ends, and the client has not attached elsewhere yet',
     schedule: 'operator-revokes',
+  },
+  {
+    name: 'grace-in-inactive-view',
+    seed: 2,
+    file: grace,
+    find: '||\n      !membership.mayTakeOver(now)',
+    replace: '',
+    note: "Rule 4: a member's grace elapses while an evicted node may still have granted a lease",
+    schedule: 'next-node-lost',
   },
   {
     name: 'roll-call-in-inactive-view',
@@ -48,7 +57,7 @@ export const freeingPlants: readonly Bug[] = [
     file: routes,
     find: 'return this.barrier.hasGraceElapsed &&',
     replace: 'return',
-    note: 'members answer a roll call while the client may trust an evicted node',
+    note: 'Rule 5: members answer a roll call while the client may trust an evicted node',
     schedule: 'next-node-lost',
   },
   {
@@ -62,7 +71,7 @@ export const freeingPlants: readonly Bug[] = [
       else for (const id of lost) this.onAnswer(id, ask)
     }
     return [].values()`,
-    note: 'a round ends when the last member that has not answered is evicted',
+    note: 'Rule 5: a round ends when the last member that has not answered is evicted',
     schedule: 'next-node-lost',
   },
   {
@@ -70,7 +79,7 @@ export const freeingPlants: readonly Bug[] = [
     file: routes,
     find: "number > route && phase !== 'serving'",
     replace: 'false',
-    note: 'a member answers a roll call while the client still replays there',
+    note: 'Rule 5: a member answers a roll call while the client still replays there',
     schedule: 'broken-failovers',
   },
   {
@@ -78,7 +87,7 @@ export const freeingPlants: readonly Bug[] = [
     file: routes,
     find: "number > route && phase !== 'serving'",
     replace: "phase !== 'serving'",
-    note: 'the roll calls of two routes wait for each other',
+    note: 'Rule 5: the roll calls of two routes wait for each other',
     schedule: 'clients-die-in-failovers',
   },
   {
@@ -86,7 +95,7 @@ export const freeingPlants: readonly Bug[] = [
     file: 'packages/lock-engine/src/reclaim/reclaims.ts',
     find: 'route !== undefined && sweeps',
     replace: 'false',
-    note: 'the locks that nobody has reclaimed stay for ever',
+    note: 'Rule 5: the locks that nobody has reclaimed stay for ever',
     schedule: 'clients-die-in-failovers',
   },
   {
@@ -94,7 +103,7 @@ export const freeingPlants: readonly Bug[] = [
     file: 'packages/lock-engine/src/master/routes.ts',
     find: 'this.#forget(route)\n    return route',
     replace: 'this.#forget(route)\n    return route && (this.#byId.get(route.id)?.[0] ?? route)',
-    note: 'a sweep frees the locks of the session, also those that were reclaimed',
+    note: 'Rule 5: a sweep frees the locks of the session, also those that were reclaimed',
     schedule: 'broken-failovers',
   },
   {
@@ -110,7 +119,7 @@ export const freeingPlants: readonly Bug[] = [
     file: grace,
     find: '|| !(this.hasGraceElapsed || this.#isJoining)',
     replace: '',
-    note: 'a member says `reclaims-done` while clients may still come from a lost node',
+    note: 'Rule 6: a member says `reclaims-done` while clients may still come from a lost node',
     schedule: 'all-crash-in-grace',
   },
   {
@@ -119,7 +128,7 @@ export const freeingPlants: readonly Bug[] = [
     file: grace,
     find: 'if (isUnfinished(route))',
     replace: 'if (false)',
-    note: 'a member says `reclaims-done` while a client still replays there',
+    note: 'Rule 6: a member says `reclaims-done` while a client still replays there',
     schedule: 'failovers-in-recovery',
   },
   {
@@ -129,7 +138,7 @@ export const freeingPlants: readonly Bug[] = [
     find: '    this.#done.clear()\n',
     replace: '',
     also: [{ file: grace, find: 'this.#done.size === view', replace: 'this.#done.size >= view' }],
-    note: 'a master opens by what the members have said in an earlier view',
+    note: 'Rule 6: a master opens by what the members have said in an earlier view',
     schedule: 'failovers-in-recovery',
   },
   {
@@ -138,7 +147,7 @@ export const freeingPlants: readonly Bug[] = [
     file: layer,
     find: '||\n      !routes.barrier.areAllDone(epoch)',
     replace: '',
-    note: 'a master opens as soon as the view is active',
+    note: 'Rule 6: a master opens as soon as the view is active',
     schedule: 'failovers-in-recovery',
   },
   {
@@ -169,7 +178,7 @@ export const freeingPlants: readonly Bug[] = [
     file: lifetimes,
     find: 'if (isDead) this.#endedSessions',
     replace: 'this.#endedSessions',
-    note: 'a node frees the locks of a broken connection while their client trusts them',
+    note: 'Rule 7: a node frees the locks of a broken connection while their client trusts them',
     schedule: 'broken-failovers',
   },
   {
@@ -177,7 +186,7 @@ export const freeingPlants: readonly Bug[] = [
     file: 'apps/node/src/gateway/proof-of-death.ts',
     find: 'const isDead = isPidFree(pid)',
     replace: 'const isDead = true',
-    note: 'a node frees the locks of a live program on its machine, whose connection was reset',
+    note: 'Rule 7: a node frees the locks of a live program on its machine, whose connection was reset',
     schedule: 'broken-failovers',
   },
   {
@@ -186,7 +195,7 @@ export const freeingPlants: readonly Bug[] = [
     file: 'apps/node/src/machine/sessions/route-calls.ts',
     find: 'const ban = routes.banOf(id)',
     replace: 'const ban = undefined',
-    note: 'a revoked session goes on at another node, because its client has not heard',
+    note: 'Rule 7: a revoked session goes on at another node, because its client has not heard',
     schedule: 'operator-revokes',
   },
   {
@@ -195,7 +204,7 @@ export const freeingPlants: readonly Bug[] = [
     find: "if (this.#sessions.has(session)) this.endByNode(session, 'revoked', now, detail)",
     replace: `this.#leases.forget(session)
     if (this.#sessions.has(session)) this.endByNode(session, 'revoked', now, detail)`,
-    note: 'a node frees the locks of a revoked session before its client has heard',
+    note: 'Rule 7: a node frees the locks of a revoked session before its client has heard',
     schedule: 'operator-revokes',
   },
   {
@@ -212,7 +221,7 @@ export const freeingPlants: readonly Bug[] = [
     file: grace,
     find: 'if (needsGrace(view))',
     replace: 'if (false)',
-    note: 'the members take over while clients of 0.5.0 trust a lost node for its grace',
+    note: 'T10: the members take over while clients of 0.5.0 trust a lost node for its grace',
     schedule: 'grace-of-an-older-node',
   },
   {

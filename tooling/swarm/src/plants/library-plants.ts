@@ -31,7 +31,7 @@ const bugs: readonly Bug[] = [
     find: '!overlaps(lock, call)',
     replace: 'true',
     also: [callsOverlap],
-    note: 'the next node refuses a call that the last one has carried out',
+    note: 'C5: the next node refuses a call that the last one has carried out',
     schedule: 'broken-failovers',
   },
   {
@@ -119,7 +119,7 @@ const bugs: readonly Bug[] = [
     file: 'packages/session/src/failover/failover.ts',
     find: 'this.#shared?.catchUp(this.conn, now)',
     replace: '',
-    note: 'after a block, a session checks its lease before it has read the renewals of its keepalive thread',
+    note: 'C9: after a block, a session checks its lease before it has read the renewals of its keepalive thread',
     schedule: 'rolling-restarts',
   },
   {
@@ -127,7 +127,7 @@ const bugs: readonly Bug[] = [
     file: 'packages/client/src/connection/thread/keepalive.ts',
     find: 'now - (sharedNow() - update.at)',
     replace: 'now',
-    note: 'a program that has blocked counts the promises to its thread from the moment at which it reads them',
+    note: 'C9: a program that has blocked counts the promises to its thread from the moment at which it reads them',
     schedule: 'operator-revokes',
   },
   {

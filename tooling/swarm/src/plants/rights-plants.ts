@@ -32,7 +32,7 @@ const bugs: readonly Bug[] = [
     file: lost,
     find: 'this.#session.withhold(locks, forbidden)',
     replace: '',
-    note: 'a failover leaves a lock behind for want of the right, and its program goes on trusting it',
+    note: 'Rule 3: a failover leaves a lock behind for want of the right, and its program goes on trusting it',
   },
 ]
 

@@ -87,7 +87,7 @@ export const storePlants: readonly Bug[] = [
     file: 'apps/node/src/machine/sessions/lease-extensions.ts',
     find: 'membership.extensionLimit() - now',
     replace: 'Infinity',
-    note: 'a member that misses another one still grants the whole session timeout',
+    note: 'T9: a member that misses another one still grants the whole session timeout',
     schedule: 'minority-takes-over',
   },
   {

@@ -23,7 +23,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: lease,
     find: 'Math.max(this.baseUntil, this.extendedUntil)',
     replace: 'this.baseUntil',
-    note: 'a program loses its locks in an outage that the timeout tolerates',
+    note: 'T1: a program loses its locks in an outage that the timeout tolerates',
     schedule: 'network-down',
     programs: true,
   },
@@ -32,7 +32,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: extensions,
     find: 'registrations.of(route)?.isComplete === true',
     replace: 'true',
-    note: 'a client relies on its extension before any member has the entry',
+    note: 'T2: a client relies on its extension before any member has the entry',
     schedule: 'registration-unheard',
   },
   {
@@ -40,7 +40,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: rounds,
     find: 'round.waitsFor.size > 0) return',
     replace: "round.waitsFor.size > (round.what === 'register' ? 1 : 0)) return",
-    note: 'a registration does not wait for the last member',
+    note: 'T2: a registration does not wait for the last member',
     schedule: 'registration-unheard',
   },
   {
@@ -48,15 +48,23 @@ export const timeoutPlants: readonly Bug[] = [
     file: registrations,
     find: 'now >= route.extendedUntil && ',
     replace: '',
-    note: 'the first ping that asks for no extension removes the entry',
+    note: 'T3: the first ping that asks for no extension removes the entry',
     schedule: 'blocked-then-silent',
+  },
+  {
+    name: 'close-stays-unheard',
+    file: 'packages/session/src/failover/closing.ts',
+    find: '!mayBeAwaited(conn, recently)',
+    replace: 'true',
+    note: 'T3: a session closes at a dead node, and the recovery waits out its timeout',
+    schedule: 'close-at-a-dead-node',
   },
   {
     name: 'grace-ignores-entries',
     file: barrier,
     find: 'if (!this.#registry.isSettled) return false // T4',
     replace: '',
-    note: 'recovery does not wait for the sessions of a lost node',
+    note: 'T4: recovery does not wait for the sessions of a lost node',
     schedule: 'silent-holder',
   },
   {
@@ -64,7 +72,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: routes,
     find: 'this.registry.install(view, self)',
     replace: 'this.registry.install(view, self); this.registry.pending.run(1, now, () => Infinity)',
-    note: 'the wait begins while the evicted node still grants leases',
+    note: 'T4: the wait begins while the evicted node still grants leases',
     schedule: 'silent-holder',
   },
   {
@@ -73,7 +81,7 @@ export const timeoutPlants: readonly Bug[] = [
     find: 'this.#hasInformedList = false',
     replace:
       "this.#hasInformedList = false; for (const { id } of this.pending.list(0)) this.pending.filter(id, () => id === '')",
-    note: 'the next view ends the wait for a session',
+    note: 'T4: the next view ends the wait for a session',
     schedule: 'survivors-restart',
   },
   {
@@ -82,13 +90,13 @@ export const timeoutPlants: readonly Bug[] = [
     find: 'return this.barrier.hasGraceElapsed &&',
     replace: 'return (this.barrier.hasGraceElapsed || !this.registry.pending.isEmpty) &&',
     also: [pollsAlways],
-    note: 'members start and answer polls while they await a session',
+    note: 'T4: members start and answer polls while they await a session',
     schedule: 'failover-reaches-one',
   },
   {
     name: 'polls-despite-its-entry',
     ...pollsAlways,
-    note: 'a member answers a poll, and accepts the client afterwards',
+    note: 'T4: a member answers a poll, and accepts the client afterwards',
     schedule: 'failover-reaches-one',
   },
   {
@@ -96,7 +104,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: routes,
     find: ', this.rounds.resumePolls()',
     replace: '',
-    note: 'a poll that had to wait is never sent',
+    note: 'T4: a poll that had to wait is never sent',
     schedule: 'failover-dies-with-client',
   },
   {
@@ -104,7 +112,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: registry,
     find: 'for (const entry of leftBehind)',
     replace: 'for (const entry of view.ghosts.length > 0 ? leftBehind : [])',
-    note: 'nobody waits for the silent clients of a node that has left',
+    note: 'T4: nobody waits for the silent clients of a node that has left',
     schedule: 'all-leave-in-silence',
   },
   {
@@ -112,7 +120,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: registry,
     find: 'member !== undefined && entry !== undefined',
     replace: 'member !== undefined && entry !== undefined && what !== FAILOVER',
-    note: 'after a failover no member knows the session',
+    note: 'T5: after a failover no member knows the session',
     schedule: 'silent-after-failover',
   },
   {
@@ -120,7 +128,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: registry,
     find: 'one.route >= route\n',
     replace: 'one.route === route\n',
-    note: 'a late failover removes the entry of the current route',
+    note: 'T5: a late failover removes the entry of the current route',
     schedule: 'failovers-overtake',
   },
   {
@@ -128,7 +136,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: 'apps/node/src/machine/sessions/first-leases.ts',
     find: '!this.#barrier.hasOpened && ',
     replace: 'false && ',
-    note: 'each death in a crash loop begins another session timeout',
+    note: 'Rule 9: each death in a crash loop begins another session timeout',
     schedule: 'crash-loop',
   },
   {
@@ -153,7 +161,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: routes,
     find: 'this.registry.list(this.registrations.entries(), now)',
     replace: 'this.registry.list([], now)',
-    note: 'a new member does not learn the registered routes',
+    note: 'T6: a new member does not learn the registered routes',
     schedule: 'only-a-joiner-survives',
   },
   {
@@ -161,7 +169,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: registry,
     find: 'if (!this.isInformed) for',
     replace: 'if (false) for',
-    note: 'a new member does not learn for whom the others wait',
+    note: 'T6: a new member does not learn for whom the others wait',
     schedule: 'survivors-restart',
   },
   {
@@ -169,7 +177,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: registry,
     find: 'if (!this.#hasInformedList) this.#awaitUnknown()',
     replace: '',
-    note: 'after a restart of all nodes nobody waits for unknown sessions',
+    note: 'T7: after a restart of all nodes nobody waits for unknown sessions',
     schedule: 'all-restart-in-silence',
   },
   {
@@ -184,7 +192,7 @@ export const timeoutPlants: readonly Bug[] = [
         replace: 'this.pending.isEmpty',
       },
     ],
-    note: 'new members send `reclaims-done` before they have the lists',
+    note: 'T6: new members send `reclaims-done` before they have the lists',
     schedule: 'all-restart-in-silence',
   },
   {
@@ -192,7 +200,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: registry,
     find: 'this.#hasInformedList = false',
     replace: "this.#hasInformedList = false; this.pending.filter('', () => false)",
-    note: 'the next view ends the wait for unknown sessions',
+    note: 'T7: the next view ends the wait for unknown sessions',
     schedule: 'all-restart-in-silence',
   },
   {
@@ -200,7 +208,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: registry,
     find: ' || view.ghosts.some((one) => one.isUnconfirmed)',
     replace: '',
-    note: 'nobody waits for the sessions of a view that the store has lost',
+    note: 'T7: nobody waits for the sessions of a view that the store has lost',
     schedule: 'registered-in-lost-view',
   },
   {
@@ -224,7 +232,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: disk,
     find: 'return { forMs, isRegistered: false }',
     replace: 'return { forMs, isRegistered: true }',
-    note: 'a single voter extends a lease before its disk has the session',
+    note: 'T2: a single voter extends a lease before its disk has the session',
     schedule: 'registered-on-a-slow-disk',
   },
   {
@@ -232,7 +240,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: 'apps/node/src/machine/restart/restart.ts',
     find: '.some(isRelied)',
     replace: '.some(() => false)',
-    note: 'a node notes a clean shutdown while a client relies on it',
+    note: 'T8: a node notes a clean shutdown while a client relies on it',
     schedule: 'clean-shutdown',
   },
   {
@@ -240,7 +248,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: 'packages/recovery/src/failover/session-registry.ts',
     find: '? view.lastId :',
     replace: '? view.members.length :',
-    note: 'the clean shutdowns of the members suffice',
+    note: 'T8: the clean shutdowns of the members suffice',
     schedule: 'clean-shutdown',
   },
   {
@@ -248,7 +256,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: 'packages/recovery/src/failover/session-registry.ts',
     find: 'this.#uncleanCount === 0',
     replace: 'false',
-    note: 'a restart after a clean shutdown waits for unknown sessions',
+    note: 'T8: a restart after a clean shutdown waits for unknown sessions',
     schedule: 'clean-shutdown',
   },
   {
@@ -256,7 +264,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: 'packages/recovery/src/failover/routes.ts',
     find: '!this.#node.note.stands // T8',
     replace: 'true',
-    note: 'a client relies on an extension while each disk notes that there is none',
+    note: 'T8: a client relies on an extension while each disk notes that there is none',
     schedule: 'note-outlasts-the-offer',
   },
   {
@@ -264,7 +272,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: 'apps/node/src/machine/restart/saved-record.ts',
     find: 'this.hasNote = hasNote',
     replace: 'this.hasNote = true',
-    note: 'the write that should erase the note has it',
+    note: 'T8: the write that should erase the note has it',
     schedule: 'crash-with-a-note',
   },
   {
@@ -272,7 +280,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: 'packages/membership/src/by-store/extension-note.ts',
     find: 'base.store?.noExtensions && ',
     replace: '',
-    note: 'a view has the note again once all its members are new',
+    note: 'T8: a view has the note again once all its members are new',
     schedule: 'crash-with-a-note',
   },
   {
@@ -280,7 +288,7 @@ export const timeoutPlants: readonly Bug[] = [
     file: 'packages/recovery/src/failover/session-registry.ts',
     find: 'view.store?.noExtensions === true // T8',
     replace: 'false',
-    note: 'a restart waits for unknown sessions, although no client ever had an extension',
+    note: 'T8: a restart waits for unknown sessions, although no client ever had an extension',
     schedule: 'crash-with-a-note',
   },
 ]

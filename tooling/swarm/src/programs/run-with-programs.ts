@@ -15,6 +15,7 @@ import { stepClocks } from './clock-steps.ts'
 import { addProxy, banSessions, cutConnections, disconnectPrograms } from './connection-faults.ts'
 import { createPrograms, membersOf } from './create-programs.ts'
 import { guardNodes } from './guarded-nodes.ts'
+import { createLinkBreakers } from './link-breaks.ts'
 import { type Clock, Process } from './process.ts'
 import { connectTo } from './program.ts'
 import { ProgramChecker } from './program-checker.ts'
@@ -45,7 +46,8 @@ export async function runWithPrograms(world: World): Promise<void> {
   const checker = new ProgramChecker(world)
   const clock: Clock = { now: () => simulation.now, after: loop.after }
   const thin = createThinPrograms({ world, checker, sockets, clock, members: membersOf(world) })
-  const programs = [...createPrograms(checker, world, sockets, clock), ...thin]
+  const create = options.schedule === 'links-break' ? createLinkBreakers : createPrograms
+  const programs = [...create(checker, world, sockets, clock), ...thin]
   if (options.hasAccessFile) guardNodes(world, checker.access, clock)
   const running = new Set(programs)
   for (const program of programs) void program.run().then(() => running.delete(program))

@@ -79,7 +79,7 @@ import {
   recordLostInGrace,
   viewInGrace,
 } from './sessions/grace.ts'
-import { longLoops, sideRenewals } from './sessions/long-loops.ts'
+import { longLoops, loopOverTheExpiry, sideRenewals } from './sessions/long-loops.ts'
 import { operatorRevokes, orphansRevoked } from './sessions/operator-revokes.ts'
 import {
   crashesAlone,
@@ -94,8 +94,8 @@ import {
 } from './sessions/restarts-alone.ts'
 import { sleepyClients } from './sessions/sleepy-clients.ts'
 import { storeMinority } from './sessions/store-minority.ts'
-import { timeoutBounds } from './sessions/timeout-bounds.ts'
-import { timeoutRaces } from './sessions/timeout-races.ts'
+import { closeAtADeadNode, timeoutBounds } from './sessions/timeout-bounds.ts'
+import { secondCrashInSilence, timeoutRaces } from './sessions/timeout-races.ts'
 import { storeCopies } from './store/store-copies.ts'
 import { storeDeaths } from './store/store-deaths.ts'
 import { formerMemberDowntime } from './store/store-downtime.ts'
@@ -232,7 +232,14 @@ export const schedules: readonly Schedule[] = [
 ]
 
 /** No seed draws these. A longer list above would change the worlds of the seeds that planted bugs name. */
-export const byNameOnly: readonly Schedule[] = [manyMembers, admittedTwice, lateRequests]
+export const byNameOnly: readonly Schedule[] = [
+  manyMembers,
+  admittedTwice,
+  lateRequests,
+  closeAtADeadNode,
+  secondCrashInSilence,
+  loopOverTheExpiry,
+]
 
 const all = [...schedules, ...forPrograms, ...byNameOnly]
 

@@ -5,26 +5,34 @@ import type { Checker } from '../../src/checkers/checker.ts'
 import { FailoverChecker } from '../../src/checkers/failovers.ts'
 import { createFirstOutcome } from '../../src/checkers/first-outcome.ts'
 import { createKeptPlaces } from '../../src/checkers/kept-places.ts'
+import { createLinkSteps } from '../../src/checkers/link-steps.ts'
 import { createRouteSteps } from '../../src/checkers/route-steps.ts'
 import { createTrustedLocks } from '../../src/checkers/trusted-locks.ts'
-import { belief, grant, power, process } from './made-up.ts'
+import { belief, grant, installed, power, process } from './made-up.ts'
 
-const [n1, n2] = [process('n1'), process('n2')]
+const [n1, n2, n3] = [process('n1'), process('n2'), process('n3')]
 const secret = 'the_secret_of_c1'
 const ticket = { kind: 'ticket', call: 0, ticket: `v2-lasting-${secret}`, outliveMs: 0 } as const
 const attach = { kind: 'attach', call: 0, secret, route: 2, locks: 1, outliveMs: 0 } as const
 const confirm = { kind: 'confirm', call: 0, entries: 1 } as const
+const pong = { kind: 'pong', call: 1, sent: 0, authorityMs: 0 } as const
+const request = {
+  ...({ kind: 'request', call: 1, lock: 1, resource: { space: 'a', name: 'r' } } as const),
+  ...({ mode: 'EX', noQueue: false, useValue: false, notify: false } as const),
+}
 
-/** Session 1 at n1 is the first route, and session 2 at n2 the second. */
+/** Session 1 at n1 is the first route, and session 2 at n2 the second. Session 3 at n3 is a link of the first. */
 function routesOf(checker: Checker) {
   const at = (process: Process, session: number) => ({
     calls: (call: SessionCall) => checker.onCall?.({ at: 1, process, session, call }),
     hears: (event: SessionEvent) => checker.onEvent?.({ at: 2, process, session, event }),
   })
-  const [first, second] = [at(n1, 1), at(n2, 2)]
+  const [first, second, link] = [at(n1, 1), at(n2, 2), at(n3, 3)]
   first.calls(ticket)
   second.calls(attach)
-  return { first, second }
+  const nodes = { home: n1.incarnation, host: n3.incarnation }
+  link.calls({ kind: 'link', call: 0, secret, route: 1, ...nodes })
+  return { first, second, link }
 }
 
 describe('trusted-locks', () => {
@@ -77,7 +85,8 @@ describe('route-steps', () => {
   function acting(members: Process[]) {
     const checker = createRouteSteps()
     checker.onPower?.(power(n1, 1, { at: 0, until: 100, members }))
-    checker.onPower?.(power(n2, 1, { at: 0, until: 100, members: [n1, n2] }))
+    checker.onPower?.(power(n2, 1, { at: 0, until: 100, members: [n1, n2, n3] }))
+    checker.onPower?.(power(n3, 1, { at: 0, until: 100, members: [n1, n2, n3], takesOver: false }))
     return routesOf(checker)
   }
 
@@ -85,6 +94,11 @@ describe('route-steps', () => {
     const attached = { kind: 'attached', id: 'c1', saves: false, hasOthers: true } as const
     acting([n1, n2]).second.hears(attached)
     expect(() => acting([n1]).second.hears(attached)).toThrow(/n1 acts without it/)
+  })
+
+  test('nor does it take a link', () => {
+    acting([n1, n2, n3]).link.hears(pong)
+    expect(() => acting([n1, n2]).link.hears(pong)).toThrow(/n1 acts without it/)
   })
 
   test('a route is continued only after the next one is confirmed', () => {
@@ -95,12 +109,78 @@ describe('route-steps', () => {
     end()
   })
 
-  test('a revoked session is served nowhere', () => {
-    const { first, second } = acting([n1, n2])
-    first.hears({ kind: 'closed', reason: 'revoked' })
-    second.calls(confirm)
-    expect(() => second.hears({ kind: 'resumed' })).toThrow(/n1 has revoked/)
+  test.each([
+    ['first', /n1 has revoked/],
+    ['link', /n3 has revoked/],
+  ] as const)('a session that is revoked at its %s connection is served nowhere', (part, words) => {
+    const routes = acting([n1, n2])
+    routes[part].hears({ kind: 'closed', reason: 'revoked' })
+    routes.second.calls(confirm)
+    expect(() => routes.second.hears({ kind: 'resumed' })).toThrow(words)
   })
+})
+
+describe('link-steps', () => {
+  function withLock() {
+    const checker = createLinkSteps()
+    const routes = routesOf(checker)
+    routes.first.calls({ kind: 'ping', call: 1, sent: 0, links: [n3.incarnation] })
+    routes.link.calls(request)
+    routes.link.hears({ kind: 'completion', call: 1, lock: 1, outcome: 'granted' })
+    const free = () => checker.onForgotten?.({ at: 3, process: n3, session: 3 })
+    const end = () => {
+      routes.link.hears({ kind: 'closed', reason: 'continued' })
+      checker.onPower?.(power(n3, 1, { at: 2, until: 100 }))
+    }
+    return { ...routes, checker, free, end }
+  }
+  type Scene = ReturnType<typeof withLock>
+
+  test('a link has no request before its record, and no lease', () => {
+    const { link } = routesOf(createLinkSteps())
+    expect(() => link.calls(request)).toThrow(/before its record/)
+    expect(() => link.hears({ ...pong, authorityMs: 1 })).toThrow(/lease of its own/)
+  })
+
+  test('a link neither ends nor is freed while its home serves, unless its client closes it', () => {
+    expect(withLock().end).toThrow(/rest of its route serves/)
+    const { link, free } = withLock()
+    link.calls({ kind: 'close', call: 0 })
+    expect(free).toThrow(/home still serves/)
+    link.calls({ kind: 'close', call: 9 })
+    free()
+  })
+
+  test.each([
+    ['has ended', ({ first }: Scene) => first.hears({ kind: 'closed', reason: 'session-expired' })],
+    ['is replaced', ({ second }: Scene) => second.calls(confirm)],
+    ['is no member', ({ checker }: Scene) => checker.onInstalled?.(installed(n3, 2, [n2, n3]))],
+  ])('it may do both when its home %s', (_, happen) => {
+    const scene = withLock()
+    happen(scene)
+    expect(scene.end).not.toThrow()
+    expect(scene.free).not.toThrow()
+  })
+})
+
+test('kept-places: a request of a link keeps its place at the next home, unless it was cancelled on that link', () => {
+  const { link, second } = routesOf(createKeptPlaces())
+  const names = { call: 1, lock: 1 }
+  link.calls(request)
+  const places = [{ ...names, place: 7, waitedMs: 0 }]
+  second.calls({ kind: 'reclaim', call: 0, entries: [], places })
+  const requeue = () => second.hears({ kind: 'queued', ...names, place: 8 })
+  expect(requeue).toThrow(/lost its place/)
+  link.calls({ kind: 'cancel', call: 2, lock: 1 })
+  requeue()
+})
+
+test('first-outcome: no node refuses an unlock that a link has carried out', () => {
+  const { link, second } = routesOf(createFirstOutcome())
+  const end = { kind: 'completion', call: 2, lock: 1 } as const
+  for (const route of [link, second]) route.calls({ kind: 'unlock', call: 2, lock: 1 })
+  link.hears({ ...end, outcome: 'unlocked' })
+  expect(() => second.hears({ ...end, outcome: 'refused' })).toThrow(/has had its effect/)
 })
 
 test('kept-places: a request has the place that its client names, unless it may have ended', () => {
@@ -126,6 +206,8 @@ test('failovers: only the lease of the confirmed route counts, and it must follo
   expect(() => failovers.onConfirm(2, confirm, 1_001)).toThrow(/after a gap/)
   failovers.onConfirm(2, confirm, 105)
   expect(() => failovers.assertWithinLease(900)).toThrow(/for longer/)
+  failovers.assertNotShortened(900, 900)
+  expect(() => failovers.assertNotShortened(900, 600)).toThrow(/lost 300 ms/)
 })
 
 test('first-outcome: no node refuses a conversion that an earlier route has granted', () => {

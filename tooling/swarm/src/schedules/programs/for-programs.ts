@@ -1,7 +1,7 @@
 /** Scripts that need `--programs`. */
 import { restartGracefully } from '../../faults/absences.ts'
 import { oneNodeFails, rollingRestarts } from '../failover/failovers.ts'
-import { runWithoutFaults, type Schedule } from '../script/schedule.ts'
+import { runWithoutFaults, type Schedule, staged, voters, withTimeout } from '../script/schedule.ts'
 import { inRounds } from '../script/stage.ts'
 import { joinedWhileAlone, restartsAlone, upgradedAlone } from '../sessions/restarts-alone.ts'
 import { withReplicas } from './replicas.ts'
@@ -101,6 +101,19 @@ const cachedLocks: Schedule = { ...lateCallbacks, name: 'cached-locks' }
 /** The programs only read and write the same few caches. */
 const lockedCaches: Schedule = { ...lateCallbacks, name: 'locked-caches' }
 
+/** The programs are those of `link-breaks.ts`, which break their own connections. */
+const linksBreak: Schedule = {
+  name: 'links-break',
+  prepare: (options) => ({
+    ...withTimeout(staged(options, voters(3))),
+    leasesDiffer: false,
+    faultMs: options.timing.promiseMs,
+    mayLose: 'no lock',
+    needsFullTimeout: true,
+  }),
+  run: runWithoutFaults,
+}
+
 export const forPrograms: readonly Schedule[] = [
   inRestarts,
   inFaults,
@@ -114,4 +127,5 @@ export const forPrograms: readonly Schedule[] = [
   lateCallbacks,
   cachedLocks,
   lockedCaches,
+  linksBreak,
 ]

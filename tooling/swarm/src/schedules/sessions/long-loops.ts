@@ -1,7 +1,9 @@
 import { clientClockStep } from '../../faults/client-faults.ts'
 import { withFailoverClients } from '../failover/failovers.ts'
-import type { Schedule } from '../script/schedule.ts'
+import { Holder } from '../script/holder.ts'
+import { type Schedule, staged, voters } from '../script/schedule.ts'
 import { inRounds } from '../script/stage.ts'
+import { once } from '../store/store-failovers.ts'
 import { revokeOne } from './operator-revokes.ts'
 
 /** Programs make calls in loops that may outlast their leases (C8), during the world's random faults. */
@@ -24,6 +26,29 @@ export const longLoops: Schedule = {
     }
   },
 }
+
+/** A holder attaches to another node in the last moments of its lease. The pong lies unread in a loop until the lease has expired (C8). */
+export const loopOverTheExpiry: Schedule = once(
+  'loop-over-the-expiry',
+  3,
+  (options) => staged({ ...options, clients: [], clientLatencyMs: 2 }, voters(3)),
+  (stage, first) => {
+    const { promiseMs, random, world } = stage
+    const holder = new Holder(stage, first, 'x', { hasThread: false })
+    const { client } = holder
+    stage.after(promiseMs, () => {
+      const { sessions } = world.counts
+      const [lock] = client.locks.values()
+      const leftMs = (lock?.belief.trust.until ?? 0) - world.simulation.now
+      holder.failOverTo(random.pick(stage.others(first)))
+      client.loop(Math.max(0, leftMs - promiseMs / 12))
+      stage.when(
+        () => world.counts.sessions > sessions,
+        () => client.loop(promiseMs / 8),
+      )
+    })
+  },
+)
 
 /** Keepalive threads renew for blocked programs, and fail over (C9, C10). Meanwhile an operator revokes, clocks step, and a node fails. */
 export const sideRenewals: Schedule = inRounds({

@@ -162,6 +162,23 @@ const callInFailover = withDefaultTiming('call-in-failover', 7, SEVERAL, (stage)
   })
 })
 
+/** The `close` of a holder finds its node dead. It goes to another node, so no recovery waits for that session (T3). */
+export const closeAtADeadNode: Schedule = withDefaultTiming(
+  'close-at-a-dead-node',
+  3,
+  SEVERAL,
+  (stage) => {
+    const node = stage.random.pick(stage.others())
+    const holder = new Holder(stage, node, 'x', { deliversClose: true })
+    stage.after(2_000, () => {
+      holder.nodes = stage.others(node)
+      node.crash()
+      holder.client.close()
+      expectGrants(stage, { node, holder }, 'x', 5_000)
+    })
+  },
+)
+
 export const timeoutBounds: readonly Schedule[] = [
   bounded('holder-paused', ALL, pause),
   bounded('holder-cut-off', ALL, (stage) => {

@@ -36,6 +36,10 @@ function threeNodes(options: SwarmOptions): SwarmOptions {
     : staged(options, voters(3))
 }
 
+function onlyVoter(options: SwarmOptions): SwarmOptions {
+  return { ...staged(options, voters(1)), nodeLimits: { ...options.nodeLimits, restartMs: 10_000 } }
+}
+
 function race(name: string, play: (race: Race) => void, cluster = threeNodes): Schedule {
   const prepare = (options: SwarmOptions): SwarmOptions => {
     const clients = options.clients.filter(({ kind }) => kind === 'worker').slice(0, 2)
@@ -280,9 +284,24 @@ export const timeoutRaces: readonly Schedule[] = [
         silence(holder, a)
       })
     },
-    (options) => ({
-      ...staged(options, voters(1)),
-      nodeLimits: { ...options.nodeLimits, restartMs: 10_000 },
-    }),
+    onlyVoter,
   ),
 ]
+
+/** The only voter crashes again as soon as its next start has written its record. No other session makes it rewrite the list. */
+export const secondCrashInSilence: Schedule = race(
+  'second-crash-in-silence',
+  (stage) => {
+    const { a, at, when, restart, silence } = stage
+    const holder = new Holder(stage, a, 'x')
+    at(1, () => {
+      const { record } = a.disk
+      silence(holder, a)
+      when(
+        () => a.disk.record !== record,
+        () => restart(a),
+      )
+    })
+  },
+  (options) => onlyVoter({ ...options, clients: [] }),
+)

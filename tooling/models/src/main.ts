@@ -3,14 +3,14 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { defaultsOf, type Model, type Search, searchesOf } from './model.ts'
-import { sessionTimeout } from './session-timeout.ts'
+import { sessionFailover } from './session-failover.ts'
 import { storeMembership } from './store-membership.ts'
 import { verdictOf } from './verdict.ts'
 import { build, missingPrograms, replay, search } from './verifier.ts'
 
 /** `pnpm test:extended` lists a step with this exit code as skipped. */
 const EXIT_SKIPPED = 77
-const MODELS: readonly Model[] = [storeMembership, sessionTimeout]
+const MODELS: readonly Model[] = [storeMembership, sessionFailover]
 const names = process.argv.slice(2)
 
 function passes(directory: string, { kind, name, parameters, mustFind }: Search): boolean {

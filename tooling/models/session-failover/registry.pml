@@ -5,7 +5,7 @@ inline install(n) {
   if :: !keepPending -> keep(node[n].entries, routesOf(acting)) :: else fi;
   if :: !keepUnknown -> node[n].unknownOf = 0 :: else fi;
   if :: grace && acting != view -> node[n].graceOf = formerMembers :: else fi;
-  node[n].listed = (listOwn -> node[n].own & (listOpenRounds -> announced : registered) : 0) | pending(n);
+  node[n].listed = when(listOwn, node[n].own & announced) | pending(n);
   node[n].listedUnknownOf = node[n].unknownOf;
   node[n].listsDue = view;
   node[n].overtaken = 0
@@ -34,22 +34,17 @@ inline receiveList(n, from) {
 }
 
 /* T2 and T5. The request of a forgotten or unregistered route carries no entry. */
-inline receiveRequest(n, r) {
-  add(route[r].asked, only(n));
-  if :: moveAddsEntry || !has(moving, r) -> add(node[n].entries, announced & only(r)) :: else fi;
+inline updateEntries(n, r) {
+  if :: failoverAddsEntry || !has(failingOver, r) -> add(node[n].entries, announced & only(r)) :: else fi;
   if
-  :: has(moving, r) ->
-    drop(node[n].entries, (moveKeepsHigher -> below(r) : ~only(r)));
-    if :: node[n].listsDue -> add(node[n].overtaken, below(r)) :: else fi;
-    some = node[n].own & below(r) & (serving | unfinished);
-    drop(serving, some);
-    add(unfinished, some);
-    add(ended, some)
+  :: has(failingOver, r) && failoverRemovesLower ->
+    drop(node[n].entries, (failoverKeepsHigher -> below(r) : ~only(r)));
+    if :: node[n].listsDue -> add(node[n].overtaken, below(r)) :: else fi
   :: else
   fi
 }
 
-/* What `ReclaimBarrier.watch` does without a timer. */
+/* What `ReclaimBarrier.watch` does without a timer. A delay would only make the member wait for more routes. */
 inline watch(n) {
   if
   :: has(informed, n) ->
@@ -59,7 +54,14 @@ inline watch(n) {
       node[n].graceOf = (grace -> formerMembers : 0)
     :: else
     fi;
-    if :: node[n].graceOf || (has(graceElapsed, n) && isOpen) -> drop(joining, only(n)) :: else fi;
+    if :: node[n].graceOf -> drop(joining, only(n)) :: else fi;
+    if
+    :: isActive && !has(graceElapsed, n) && !node[n].graceOf && !(graceAwaitsEntries && hasPending(n)) -> /* Rule 4 */
+      printf("node %d: its grace elapses\n", n);
+      add(graceElapsed, only(n));
+      add(awaited, unfinished & node[n].own)
+    :: else
+    fi;
     add(established, isActive << n);
     add(done, (has(joining, n) || (has(graceElapsed, n) && !(awaited & node[n].own))) << n)
   :: else -> add(done, (!informedBeforeDone) << n)
@@ -68,61 +70,46 @@ inline watch(n) {
 
 #define runsTimers(n) (isActive && has(informed, n))
 #define takesAttaches(n) (has(established, n) && !(joinerRefuses && has(joining, n)))
+/* Messages between two nodes keep their order, so nothing overtakes the list of its own sender. */
+#define hears(n, r) (has(view, n) && !has(node[n].listsDue, route[r].at))
 
 inline memberStep(n) {
   if
   :: d_step {
-      runsTimers(n) && !has(graceElapsed, n) && !node[n].graceOf && !(graceAwaitsEntries && hasPending(n)) ->
-      printf("node %d: its grace elapses\n", n);
-      add(graceElapsed, only(n));
-      add(awaited, unfinished & node[n].own)
-    }
-  :: d_step {
       runsTimers(n) && node[n].graceOf ->
       printf("node %d: the grace period ends\n", n);
-      some = routesOf(node[n].graceOf);
-      endBaseLeases(some);
+      expire(base(routesOf(node[n].graceOf)));
       node[n].graceOf = 0
     }
   :: d_step {
       runsTimers(n) && node[n].unknownOf ->
       printf("node %d: the entry for unknown sessions expires\n", n);
-      some = routesOf(node[n].unknownOf);
-      endLeases(some);
+      expire(leases(routesOf(node[n].unknownOf)));
       node[n].unknownOf = 0
     }
   fi
 }
 
-/* Links keep their order, so nothing overtakes the list of its own sender. */
-#define hears(n, r) (has(view, n) && !has(node[n].listsDue, route[r].at))
-#define hasRound(r) has(ofMembers & (moving | (announced & ~registered)), r)
-#define isPolling(r) (has(ended, r) && (isSettled(route[r].at) || !mayPoll || !pollsAwaitEntries))
-#define mayAnswer(n, r) ((pollsAwaitEntries -> has(graceElapsed, n) : isActive) && \
-  !(unfinished & node[n].own & ~below(r + 1)))
+inline listStep(n, from) {
+  d_step {
+    has(node[n].listsDue, from) ->
+    printf("node %d receives the list of node %d\n", n, from);
+    receiveList(n, from); skip
+  }
+}
 
 inline entryStep(n, r) {
   if
-  :: d_step {
-      hasRound(r) && hears(n, r) && !has(route[r].asked, n) ->
-      printf("node %d receives the round of route %d\n", n, r);
-      receiveRequest(n, r); skip
-    }
   :: d_step {
       has(unregistering & node[n].entries, r) && hears(n, r) ->
       printf("node %d removes the entry of route %d\n", n, r);
       drop(node[n].entries, only(r))
     }
   :: d_step {
-      has(pending(n), r) && (runsTimers(n) || !timerAfterActivation) ->
+      has(pending(n), r) && (runsTimers(n) || !timerAfterActivation) && !prompt ->
       printf("node %d: the entry of route %d expires\n", n, r);
       drop(node[n].entries, only(r));
-      if :: !has(acting, route[r].at) -> endLeases(only(r)) :: else fi; skip
-    }
-  :: d_step {
-      isPolling(r) && hears(n, r) && !has(route[r].polled, n) && mayAnswer(n, r) ->
-      printf("node %d answers the poll of route %d\n", n, r);
-      add(route[r].polled, only(n))
+      expire(leases(only(r) & ~routesOf(acting)))
     }
   fi
 }

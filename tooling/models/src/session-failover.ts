@@ -1,0 +1,141 @@
+/** The searches of the model of session failover. The README explains each name. */
+import type { Model } from './model.ts'
+
+export const sessionFailover: Model = {
+  name: 'session-failover',
+  violation: 'twoHolders',
+  scenarios: [
+    {
+      name: 'registration',
+      bounds: { founders: 3, nodes: 4, routes: 1, maxChanges: 3, idles: 1, progress: 1 },
+      rules: ['offerAwaitsRound', 'allRegister', 'unregisterAfterExpiry'],
+    },
+    {
+      name: 'failover',
+      bounds: { founders: 2, nodes: 3, routes: 2, maxChanges: 3, leaves: 1, progress: 1 },
+      rules: [
+        'noGap',
+        'statesLease',
+        'awaitsLease',
+        'ignoresEarlierGrants',
+        'pollsAwaitHigher',
+        'graceAwaitsEntries',
+        'pollsAwaitEntries',
+        'timerAfterActivation',
+        'keepPending',
+        'awaitLeaver',
+        'failoverAddsEntry',
+        'listOwn',
+        'allLists',
+        'informedBeforeDone',
+        'adoptPending',
+        'joinerWaits',
+        'awaitUnknown',
+      ],
+      progressRules: ['keepsLease', 'listReplaces'],
+      goals: ['outlivesNode', 'outlivesNewHome', 'outlivesAllNodes'],
+    },
+    {
+      name: 'two-joiners',
+      bounds: { founders: 1, nodes: 3, routes: 2, maxChanges: 3, progress: 1 },
+      rules: ['keepUnknown', 'adoptUnknown'],
+    },
+    {
+      name: 'grace-period',
+      bounds: { founders: 2, nodes: 3, routes: 2, maxChanges: 2, grace: 1, progress: 1 },
+      rules: ['joinerRefuses'],
+    },
+    {
+      name: 'two-failovers',
+      bounds: { founders: 3, nodes: 3, routes: 3, maxChanges: 1 },
+      rules: ['failoverKeepsHigher', 'behindCoversNone'],
+    },
+    {
+      name: 'four-nodes',
+      bounds: { founders: 3, nodes: 4, routes: 2, maxChanges: 2 },
+      progressRules: ['filterLists'],
+    },
+    { name: 'turnover', bounds: { founders: 2, nodes: 4, routes: 2, maxChanges: 3 } },
+    {
+      name: 'new-link',
+      bounds: { founders: 2, nodes: 2, routes: 2, maxChanges: 1, opensLink: 1, progress: 1 },
+      rules: ['recordFirst', 'eraseLast'],
+    },
+    {
+      name: 'link',
+      bounds: { founders: 3, nodes: 3, routes: 2, maxChanges: 2, beginsOnLink: 1, progress: 1 },
+      rules: ['reclaimsLink', 'homeConsents', 'consentFirst', 'homeWaits', 'linkNeedsExtension'],
+      goals: ['linkOutlivesNode'],
+    },
+    {
+      name: 'revocation',
+      bounds: { founders: 2, nodes: 2, routes: 2, maxChanges: 1, opensLink: 1, withholds: 1 },
+      rules: ['losesWhileWithholding'],
+    },
+    {
+      name: 'slow-give-up',
+      bounds: { founders: 2, nodes: 2, routes: 3, maxChanges: 1, beginsOnLink: 1, withholds: 1 },
+    },
+    {
+      name: 'take-over',
+      bounds: { founders: 2, nodes: 2, routes: 3, maxChanges: 1, thread: 1 },
+      rules: [
+        'confirmsNewest',
+        'recordsRenewal',
+        'checksVersion',
+        'logsGrant',
+        'readsProgramLease',
+        'readsNoOldRoute',
+        'stopsAfterTakeBack',
+        'remembersRenewals',
+      ],
+      goals: ['blockedOutlivesHome', 'takesBack'],
+    },
+    {
+      name: 'idle-take-over',
+      bounds: { founders: 2, nodes: 2, routes: 2, maxChanges: 1, thread: 1, idles: 1 },
+      rules: ['claimsBeforeChange', 'offerStaysWithRoute'],
+    },
+    {
+      name: 'link-take-over',
+      bounds: { founders: 2, nodes: 2, routes: 3, maxChanges: 1, thread: 1, beginsOnLink: 1 },
+    },
+    {
+      name: 'join-take-over',
+      bounds: { founders: 1, nodes: 2, routes: 3, maxChanges: 2, thread: 1 },
+    },
+    {
+      name: 'prompt-program',
+      bounds: { founders: 3, nodes: 3, routes: 3, maxChanges: 1, beginsOnLink: 1, prompt: 1 },
+      progressRules: ['lossFailsOver', 'failoverRemovesLower'],
+      goals: ['opensWithoutTimer'],
+    },
+    {
+      name: 'prompt-thread',
+      bounds: {
+        founders: 3,
+        nodes: 3,
+        routes: 3,
+        maxChanges: 1,
+        beginsOnLink: 1,
+        prompt: 1,
+        thread: 1,
+        blocks: 1,
+      },
+      progressRules: ['takesOver', 'pollTellsHome'],
+    },
+    {
+      name: 'all-parts',
+      bounds: {
+        founders: 2,
+        nodes: 3,
+        routes: 2,
+        maxChanges: 3,
+        beginsOnLink: 1,
+        thread: 1,
+        progress: 1,
+      },
+      goals: ['blockedReachesJoiner'],
+    },
+  ],
+}

@@ -82,6 +82,8 @@ function leaveOrphans(cluster: MachineCluster, count: number): number {
 test('the next start opens as soon as the program is back with its lock and value, and forgets the list when the promise is over', () => {
   const { cluster, holder } = held()
   stop(cluster)
+  // This outlasts the node's ordinary lease.
+  cluster.run(3_500)
   const startedAt = cluster.now
   startAgain(cluster)
   expect(look(cluster, 'PR')).toMatchObject({ value: { bytes, valid: true } })

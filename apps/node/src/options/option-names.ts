@@ -29,7 +29,7 @@ export const OF_NODE: OptionNames = optionNames(
 )
 
 const OF_CONNECT: OptionNames = optionNames(
-  'name reconnect onCallbackError detectDeadlocks trackWork backUpFirst mayBlockMs clock',
+  'name reconnect onCallbackError detectDeadlocks trackWork mayBlockMs clock',
 )
 
 const OF_LEAVE = optionNames('permanent withinMs')

@@ -205,3 +205,28 @@ describe('Z5', () => {
     expect(cluster.kindsHeard('n1', home.session).slice(-2)).toEqual(['route-lost', 'pong'])
   })
 })
+
+test('Z5 also holds for a route that has resumed, and waits for a `give-up`', () => {
+  const cluster = new MachineCluster().ready()
+  cluster.run(1_000)
+  const [n1, n2] = ['n1', 'n2'].map((name) => cluster.nodes.get(name)?.incarnation)
+  const home = attach(cluster, 'n1')
+  home.say({ kind: 'confirm', entries: 1 })
+  const withheld = { session: home.session, locks: [1], detail: 'no access' }
+  cluster.give('n1', { kind: 'locks-withheld', ...withheld })
+  home.say({ kind: 'reclaims-end' })
+  home.renew(5_000, () => home.heard('resumed').length > 0)
+  const link = new Connection(cluster, 'n2', { kind: 'link', secret, route: 2, home: n1, host: n2 })
+  home.ping({ links: [n2] })
+  cluster.take('n2', link.session, 2, 'job')
+  cluster.crash('n2')
+  home.renew(15_000, () => cluster.at('n1', 'installed', 2) !== undefined)
+  home.say({ kind: 'give-up', locks: [1] })
+  const waiter = new Program(cluster, ['n3'])
+  const asked = waiter.request(1, 'job')
+  const isGivenOn = () => waiter.answer(asked)?.outcome === 'granted'
+  home.renew(15_000, isGivenOn)
+  expect(isGivenOn()).toBe(true)
+  expect(cluster.now).toBeGreaterThan(home.trustedUntil)
+  expect(home.heard('route-lost')).toHaveLength(1)
+})

@@ -75,8 +75,9 @@ export class RouteLinks {
     else this.#node.endLink(route.session, now)
   }
 
+  /** Also before the route serves: a client resumes, and may open links, while its `give-up` is still due. */
   #lose(route: Route, now: Instant): void {
-    if (route.isLost || route.phase !== 'serving') return
+    if (route.isLost || route.phase === 'replaced') return
     route.isLost = true
     route.activeAt = now
     this.#onUnfinished(route, now)

@@ -208,8 +208,12 @@ export class SessionLease {
   }
 
   #noteOffer(at: Instant, forMs: Millis, lostMs: Millis): void {
-    const until = leaseExpiry(at - lostMs, forMs, this.#leaseMs) - this.#guardMs
+    const until = this.#expiryOf(at, forMs, lostMs)
     if (until > this.offer.until) this.offer = { at, forMs, until }
+  }
+
+  #expiryOf(askedAt: Instant, forMs: Millis, lostMs: Millis): Instant {
+    return leaseExpiry(askedAt - lostMs, forMs, this.#leaseMs) - this.#guardMs
   }
 
   onRegistered(): void {
@@ -222,7 +226,7 @@ export class SessionLease {
     forMs: Millis,
     lostMs: Millis = this.#jumps.lostSince(askedAt),
   ): boolean {
-    const until = leaseExpiry(askedAt - lostMs, forMs, this.#leaseMs) - this.#guardMs
+    const until = this.#expiryOf(askedAt, forMs, lostMs)
     if (forMs === 0 || until <= this.baseUntil) return false
     this.baseUntil = until
     this.#confirmed = { at: askedAt, pauseMs: 0 }
@@ -246,8 +250,9 @@ export class SessionLease {
     if (update.kind === 'ended') this.end ??= update.end
     else if (update.kind === 'asked') this.#noteAsked(update.at)
     else if (update.kind === 'extended') {
-      this.#noteOffer(update.at, update.forMs, this.#jumps.lostSince(update.at))
-      this.onRegistered()
+      // The thread may be on another route, so this says nothing of the offer of this one (T2).
+      const until = this.#expiryOf(update.at, update.forMs, this.#jumps.lostSince(update.at))
+      this.extendedUntil = Math.max(this.extendedUntil, until)
     } else {
       this.#knownAt = Math.max(this.#knownAt, update.at)
       this.extend(update.at, update.authorityMs)

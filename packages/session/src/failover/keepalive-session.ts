@@ -26,6 +26,8 @@ export interface KeepaliveOptions {
   readonly state: RouteState
   /** How far the clocks have jumped since the program gave that state. */
   readonly lostMs: Millis
+  /** The `reportedUntil` of the session's last block. The program may not have read that renewal yet. */
+  readonly reportedUntil: Instant
   readonly secret: string
   readonly introduction: SessionCall | undefined
   readonly limits: ClientLimits
@@ -108,6 +110,11 @@ export class KeepaliveSession implements Machine<KeepaliveInput, KeepaliveOutput
     if (state.phase === 'searching') this.#takeOver(this.#routeLost, now)
   }
 
+  /** The end of the longest lease that the thread has reported to the program, in any block. */
+  get reportedUntil(): Instant {
+    return Math.max(this.#options.reportedUntil, this.#failover.conn.lease.until)
+  }
+
   get #routeLost(): ConnectionInput {
     return { kind: 'event', connection: this.#options.first, event: { kind: 'route-lost' } }
   }
@@ -170,7 +177,7 @@ export class KeepaliveSession implements Machine<KeepaliveInput, KeepaliveOutput
     const programUntil = mayFailOver ? this.#options.takeOver(ledger) : undefined
     if (programUntil !== undefined) {
       this.isTaken = true
-      failover.programUntil = programUntil // C2
+      failover.programUntil = Math.max(programUntil, this.#options.reportedUntil) // C2
       failover.take(cause, now)
     } else if (conn.attached !== undefined || cause.kind === 'disconnected') this.#end(false)
   }

@@ -30,6 +30,7 @@ export class ConnectionThread implements SharedMemory {
   #log: ((reader: MirrorReader) => void)[] = []
   #published: { readonly state: RouteState; readonly lostMs: number } | undefined
   #route = 1
+  #last: KeepaliveSession | undefined
   #isTaken = false
   #isHalted = false
   #isWatching = false
@@ -129,6 +130,7 @@ export class ConnectionThread implements SharedMemory {
       {
         ...{ state, introduction, secret: transport.secret, isEmbedded: false },
         limits: this.#setup.limitsBlocks ? { ...limits, sessionTimeoutMs: 0 } : limits,
+        reportedUntil: this.#last?.reportedUntil ?? -Infinity,
         lostMs: lostMs - this.#published.lostMs,
         first: transport.openSide(state.opened.node, reader),
         routes: { nextRoute: this.nextRoute, confirm: (route) => route === this.#route },
@@ -143,6 +145,7 @@ export class ConnectionThread implements SharedMemory {
       },
       process.now(),
     )
+    this.#last = machine
     this.#running = put
     put({ kind: 'tick' })
   }

@@ -96,6 +96,7 @@ export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
     const machine = new KeepaliveSession(
       {
         state: shifted(published.state, shiftMs),
+        reportedUntil: watched.reportedUntil,
         lostMs: jumpMs < JUMP_MS_MIN ? 0 : jumpMs,
         ...{ secret, introduction, limits, first: FIRST, routes: memory, isEmbedded },
         takeOver(ledger) {
@@ -119,6 +120,10 @@ export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
     this.#parts = parts
     this.listen()
     this.executeAll()
+  }
+
+  get reportedUntil(): Instant {
+    return this.#machine.reportedUntil
   }
 
   /** After a take-over, the program relies on this thread until its own failover. */

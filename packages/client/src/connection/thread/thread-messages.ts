@@ -90,6 +90,8 @@ export type LeaseUpdate = LeaseNews & { readonly version: number }
 export interface Watched {
   readonly request: WatchRequest
   readonly known: ToThread
+  /** The end of the longest lease that the thread has reported in earlier blocks. */
+  readonly reportedUntil: Instant
   /** The program's `sharedNow`, or a little less: Bun and Deno restart that clock in each thread. */
   now(): Instant
   /** Takes the messages that have not been delivered yet. */

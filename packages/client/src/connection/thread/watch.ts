@@ -21,6 +21,7 @@ export type StartDriver = (watched: Watched) => KeepaliveDriver | undefined
 export class Watch implements Watched {
   readonly request: WatchRequest
   readonly known: ToThread = {}
+  reportedUntil: Instant = -Infinity
   readonly #startDriver: StartDriver
   #leadMs: Millis = 0
   #driver: KeepaliveDriver | undefined
@@ -101,6 +102,7 @@ export class Watch implements Watched {
 
   #stop(): void {
     this.#driver?.end('stop')
+    this.reportedUntil = this.#driver?.reportedUntil ?? this.reportedUntil
     this.#driver = undefined
   }
 }

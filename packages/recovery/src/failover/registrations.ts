@@ -13,6 +13,8 @@ import type { Route } from './route-table.ts'
 interface Registration {
   readonly entry: RegistryEntry
   readonly onEnd: () => void
+  /** False if only the failover round carries the entry. */
+  hasOwnRound: boolean
   isComplete: boolean
 }
 
@@ -39,13 +41,18 @@ export class Registrations {
 
   /** An unconfirmed route needs no round of its own, because its failover will carry the entry. */
   begin(route: Route, entry: RegistryEntry, onEnd: () => void): void {
-    this.#byRoute.set(route, { entry, onEnd, isComplete: false })
+    this.#byRoute.set(route, { entry, onEnd, hasOwnRound: false, isComplete: false })
     if (route.phase !== 'attached') this.runRound('register', route)
   }
 
-  /** Runs a round that completes the route's present registration, if it has one. */
+  /**
+   * Runs a round that completes the route's present registration, if it has one. A failover round leaves that to a `register`
+   * round that has begun, because only the latter waits for the erasure of the note (T8).
+   */
   runRound(what: 'register' | typeof FAILOVER, route: Route, onEnd?: () => void): void {
-    const registration = this.#byRoute.get(route)
+    const known = this.#byRoute.get(route)
+    const registration = what === 'register' || !known?.hasOwnRound ? known : undefined
+    if (registration !== undefined) registration.hasOwnRound = what === 'register'
     this.#rounds.begin(what, route, () => {
       if (registration !== undefined && registration === this.#byRoute.get(route)) {
         registration.isComplete = true

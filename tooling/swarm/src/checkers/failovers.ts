@@ -14,6 +14,7 @@ const NAME = 'failovers'
  */
 export class FailoverChecker {
   readonly #client: string
+  readonly #isOlder: boolean
   /**
    * Lease expiry per connection. A node may have read a ping as soon as it was sent, so the lease may count
    * from then.
@@ -23,8 +24,10 @@ export class FailoverChecker {
   )
   #connection = 1
 
-  constructor(client: string) {
+  /** `isOlder`: the client's `confirm` names no lease, because it has waited for an offer that lasts as long (C2). */
+  constructor(client: string, isOlder = false) {
     this.#client = client
+    this.#isOlder = isOlder
   }
 
   get #leasedUntil(): Instant {
@@ -42,7 +45,8 @@ export class FailoverChecker {
   ): void {
     if (entries !== undefined && now >= this.#leasedUntil)
       throw new Violation(NAME, `${this.#client} reclaims its locks after a gap in the promises`)
-    this.#leases.of(connection).keep(this.#leases.of(this.#connection), now + leaseMs)
+    const next = this.#leases.of(connection)
+    next.keep(this.#leases.of(this.#connection), this.#isOlder ? next.offeredUntil : now + leaseMs)
     this.#connection = connection
   }
 

@@ -19,6 +19,10 @@ export class GrantedLease {
     return Math.max(this.#base, this.#extension, this.#kept)
   }
 
+  get offeredUntil(): Instant {
+    return this.#offer
+  }
+
   /** False while an offer is unconfirmed, and after a pong without one. */
   isRegistered = false
 

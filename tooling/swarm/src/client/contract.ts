@@ -81,6 +81,11 @@ export interface ClientSetup {
   readonly limitsBlocks?: boolean
   /** True if the process never exits before it has delivered a `close`. */
   readonly deliversClose?: boolean
+  /**
+   * True if the session fails over as with 0.5.0 on either side. It asks for its extension before the `confirm`, names no
+   * lease there, and relies on the offer at once.
+   */
+  readonly hasOlderFailover?: boolean
   /** The mean lifetime of a connection that is broken at random, ms. Default 4,000. */
   readonly connectionMs?: Millis | undefined
   /** True when a session that can fail over must keep its locks through all faults of the world. */

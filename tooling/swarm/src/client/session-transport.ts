@@ -1,5 +1,5 @@
 /** The connections of one session of a virtual client. In the client library, `Driver` has this role. */
-import type { SessionCall } from '@holdfast/session'
+import type { SessionCall, SessionEvent } from '@holdfast/session'
 import type { ConnectionInput, ConnectionOutput } from '@holdfast/session/internal'
 import { drawExponential } from '@holdfast/simulator'
 import { ownProcessName } from '@holdfast/transport/internal/sockets'
@@ -60,7 +60,7 @@ export class SessionTransport {
     const { name, life } = setup
     this.#setup = setup
     this.secret = `${name.replace(/\W/g, '')}of${life}`.padEnd(16, '_')
-    this.failovers = new FailoverChecker(name)
+    this.failovers = new FailoverChecker(name, setup.hasOlderFailover)
     this.#takeRoute(this.#connect(setup))
   }
 
@@ -83,7 +83,8 @@ export class SessionTransport {
     const connection = connect(
       `${name}.${node ? 'side' : life}`,
       {
-        onEvent: (event) => this.hear({ kind: 'event', connection: number, event: event }),
+        onEvent: (event) =>
+          this.hear({ kind: 'event', connection: number, event: this.#asShown(event) }),
         onExpired: () => this.connection === connection && onExpired(),
         onStopped: () => this.connection === connection && this.#setup.onStopped(),
         onCut: () => this.hear({ kind: 'disconnected', connection: number, reason: 'cut' }),
@@ -95,6 +96,13 @@ export class SessionTransport {
     // Local connections are reset only in worlds that ask for broken connections.
     if (outliveMs || (outliveMs === 0 && connectionMs !== undefined)) this.#cutLater(number)
     return number
+  }
+
+  /** A client takes a node whose pongs have no epoch for one of 0.5.0. */
+  #asShown(event: SessionEvent): SessionEvent {
+    if (event.kind !== 'pong' || !this.#setup.hasOlderFailover) return event
+    const { epoch: _, ...older } = event
+    return older
   }
 
   /** Opens a side connection for the current route. */

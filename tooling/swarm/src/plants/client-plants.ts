@@ -58,6 +58,7 @@ export const clientPlants: readonly Bug[] = [
   },
   {
     name: 'stand-in-trusts-a-whole-lease',
+    seed: 2,
     file: lease,
     find: 'this.extend(update.at, update.authorityMs)',
     replace: 'this.extend(update.at, this.#leaseMs)',

@@ -42,15 +42,16 @@ export const failoverPlants: readonly Bug[] = [
     find: 'else if (mayChangeLocks(open))',
     replace: 'else if (false)',
     note: 'C10: the keepalive thread reclaims a lock as it was before a call that the node has executed',
-    schedule: 'side-renewals',
+    schedule: 'take-over-after-calls',
   },
   {
     name: 'program-ignores-take-over',
+    seed: 2,
     file: 'packages/session/src/failover/shared-session.ts',
     find: '!this.#memory.claim()',
     replace: 'false',
     note: 'C10: a program goes on with its old route after its keepalive thread has failed over',
-    schedule: 'side-renewals',
+    schedule: 'take-over-after-calls',
   },
   {
     name: 'side-renews-the-ended',
@@ -120,12 +121,11 @@ export const failoverPlants: readonly Bug[] = [
   },
   {
     name: 'forgotten-route-awaited',
-    seed: 3,
     file: routes,
     find: '    this.table.delete(route)\n    this.#onFinished(route)\n',
     replace: '    this.table.delete(route)\n    this.#answerDue(route.id)\n',
     note: 'Rule 6: a session that closes in its failover keeps the names of a dead node closed',
-    schedule: 'clients-close-in-failovers',
+    schedule: 'attached-and-dead',
   },
   {
     name: 'failover-without-limit',

@@ -19,7 +19,7 @@ export const fastPathPlants: readonly Bug[] = [
     find: 'return this.#shortTurns.answer(session, call, now)',
     replace:
       'if (this.membership.mayContinue(now)) return this.#sessionManager.answerNow(session, call, now)',
-    note: 'T3: a call takes a short turn ahead of waiting calls, or during recovery',
+    note: 'T3 of short turns: a call takes a short turn ahead of waiting calls, or during recovery',
   },
   {
     name: 'unlock-forgets-the-counter',

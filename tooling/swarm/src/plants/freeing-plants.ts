@@ -19,7 +19,7 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'freed-without-roll-call',
-    seed: 4,
+    seed: 8,
     file: routes,
     find: letGo,
     replace: "route.phase === 'serving'",
@@ -53,7 +53,6 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'roll-call-in-inactive-view',
-    seed: 4,
     file: routes,
     find: 'return this.barrier.hasGraceElapsed &&',
     replace: 'return',
@@ -191,7 +190,6 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'ban-forgotten',
-    seed: 4,
     file: 'apps/node/src/machine/sessions/route-calls.ts',
     find: 'const ban = routes.banOf(id)',
     replace: 'const ban = undefined',

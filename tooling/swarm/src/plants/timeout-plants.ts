@@ -61,6 +61,7 @@ export const timeoutPlants: readonly Bug[] = [
   },
   {
     name: 'grace-ignores-entries',
+    seed: 3,
     file: barrier,
     find: 'if (!this.#registry.isSettled) return false // T4',
     replace: '',
@@ -69,6 +70,7 @@ export const timeoutPlants: readonly Bug[] = [
   },
   {
     name: 'entry-timer-starts-at-install',
+    seed: 7,
     file: routes,
     find: 'this.registry.install(view, self)',
     replace: 'this.registry.install(view, self); this.registry.pending.run(1, now, () => Infinity)',
@@ -91,16 +93,17 @@ export const timeoutPlants: readonly Bug[] = [
     replace: 'return (this.barrier.hasGraceElapsed || !this.registry.pending.isEmpty) &&',
     also: [pollsAlways],
     note: 'T4: members start and answer polls while they await a session',
-    schedule: 'failover-reaches-one',
+    schedule: 'older-failover-reaches-one',
   },
   {
     name: 'polls-despite-its-entry',
     ...pollsAlways,
     note: 'T4: a member answers a poll, and accepts the client afterwards',
-    schedule: 'failover-reaches-one',
+    schedule: 'older-failover-reaches-one',
   },
   {
     name: 'deferred-polls-stay',
+    seed: 2,
     file: routes,
     find: ', this.rounds.resumePolls()',
     replace: '',
@@ -121,7 +124,7 @@ export const timeoutPlants: readonly Bug[] = [
     find: 'member !== undefined && entry !== undefined',
     replace: 'member !== undefined && entry !== undefined && what !== FAILOVER',
     note: 'T5: after a failover no member knows the session',
-    schedule: 'silent-after-failover',
+    schedule: 'older-silent-after-failover',
   },
   {
     name: 'failover-removes-higher-entries',
@@ -129,10 +132,11 @@ export const timeoutPlants: readonly Bug[] = [
     find: 'one.route >= route\n',
     replace: 'one.route === route\n',
     note: 'T5: a late failover removes the entry of the current route',
-    schedule: 'failovers-overtake',
+    schedule: 'older-failovers-overtake',
   },
   {
     name: 'first-lease-before-the-recovery',
+    seed: 3,
     file: 'apps/node/src/machine/sessions/first-leases.ts',
     find: '!this.#barrier.hasOpened && ',
     replace: 'false && ',
@@ -205,6 +209,7 @@ export const timeoutPlants: readonly Bug[] = [
   },
   {
     name: 'unconfirmed-ghost-has-no-sessions',
+    seed: 2,
     file: registry,
     find: ' || view.ghosts.some((one) => one.isUnconfirmed)',
     replace: '',
@@ -237,6 +242,7 @@ export const timeoutPlants: readonly Bug[] = [
   },
   {
     name: 'clean-despite-a-holder',
+    seed: 2,
     file: 'apps/node/src/machine/restart/restart.ts',
     find: '.some(isRelied)',
     replace: '.some(() => false)',
@@ -245,6 +251,7 @@ export const timeoutPlants: readonly Bug[] = [
   },
   {
     name: 'absent-node-counts-as-clean',
+    seed: 3,
     file: 'packages/recovery/src/failover/session-registry.ts',
     find: '? view.lastId :',
     replace: '? view.members.length :',
@@ -268,6 +275,14 @@ export const timeoutPlants: readonly Bug[] = [
     schedule: 'note-outlasts-the-offer',
   },
   {
+    name: 'failover-registers-despite-the-note',
+    file: registrations,
+    find: '!known?.hasOwnRound',
+    replace: 'true',
+    note: 'T8: a failover round completes a registration that waits for the erasure of the note',
+    schedule: 'note-outlasts-a-failover',
+  },
+  {
     name: 'erased-note-stays-on-disk',
     file: 'apps/node/src/machine/restart/saved-record.ts',
     find: 'this.hasNote = hasNote',
@@ -277,6 +292,7 @@ export const timeoutPlants: readonly Bug[] = [
   },
   {
     name: 'successor-revives-the-note',
+    seed: 2,
     file: 'packages/membership/src/by-store/extension-note.ts',
     find: 'base.store?.noExtensions && ',
     replace: '',
@@ -285,6 +301,7 @@ export const timeoutPlants: readonly Bug[] = [
   },
   {
     name: 'note-of-the-store-ignored',
+    seed: 2,
     file: 'packages/recovery/src/failover/session-registry.ts',
     find: 'view.store?.noExtensions === true // T8',
     replace: 'false',

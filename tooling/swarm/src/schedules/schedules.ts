@@ -40,6 +40,7 @@ import { lyingClient } from './failover/lying-client.ts'
 import { manyMembers } from './failover/many-members.ts'
 import { patientShutdown } from './failover/patient-shutdown.ts'
 import {
+  attachedAndDead,
   clientsCloseInFailovers,
   failoverNeverEnds,
   nodeLeftBehind,
@@ -79,7 +80,12 @@ import {
   recordLostInGrace,
   viewInGrace,
 } from './sessions/grace.ts'
-import { longLoops, loopOverTheExpiry, sideRenewals } from './sessions/long-loops.ts'
+import {
+  longLoops,
+  loopOverTheExpiry,
+  sideRenewals,
+  takeOverAfterCalls,
+} from './sessions/long-loops.ts'
 import { operatorRevokes, orphansRevoked } from './sessions/operator-revokes.ts'
 import {
   crashesAlone,
@@ -95,7 +101,12 @@ import {
 import { sleepyClients } from './sessions/sleepy-clients.ts'
 import { storeMinority } from './sessions/store-minority.ts'
 import { closeAtADeadNode, timeoutBounds } from './sessions/timeout-bounds.ts'
-import { secondCrashInSilence, timeoutRaces } from './sessions/timeout-races.ts'
+import {
+  noteOutlastsAFailover,
+  olderFailoverRaces,
+  secondCrashInSilence,
+  timeoutRaces,
+} from './sessions/timeout-races.ts'
 import { storeCopies } from './store/store-copies.ts'
 import { storeDeaths } from './store/store-deaths.ts'
 import { formerMemberDowntime } from './store/store-downtime.ts'
@@ -239,6 +250,10 @@ export const byNameOnly: readonly Schedule[] = [
   closeAtADeadNode,
   secondCrashInSilence,
   loopOverTheExpiry,
+  takeOverAfterCalls,
+  attachedAndDead,
+  noteOutlastsAFailover,
+  ...olderFailoverRaces,
 ]
 
 const all = [...schedules, ...forPrograms, ...byNameOnly]

@@ -1,8 +1,12 @@
 /** Session failovers that do not end normally. None may produce two holders, or block the cluster. */
+
+import type { WorldNode } from '../../base/world-node.ts'
 import { missingRecovery } from '../../world/conditions.ts'
 import { NO_CUTS_MS } from '../../world/options.ts'
-import type { Schedule } from '../script/schedule.ts'
+import { Holder } from '../script/holder.ts'
+import { type Schedule, staged, voters } from '../script/schedule.ts'
 import { inRounds, type Stage } from '../script/stage.ts'
+import { once } from '../store/store-failovers.ts'
 import { withFrequentFailovers } from './failover-races.ts'
 import { delayLink } from './failovers.ts'
 
@@ -47,6 +51,30 @@ export const clientsCloseInFailovers: Schedule = inRounds({
     stage.after(random.below(3 * promiseMs), () => random.pick(stage.others()).crash())
   },
 })
+
+/** A client attaches during a recovery, and dies before its `confirm`. The recovery waits for that route only until its poll has ended. */
+export const attachedAndDead: Schedule = once(
+  'attached-and-dead',
+  6,
+  (options) => staged({ ...options, clients: [], clientLatencyMs: 2 }, voters(3)),
+  (stage, first) => {
+    const { promiseMs, world } = stage
+    const [second, lost] = stage.others(first) as [WorldNode, WorldNode]
+    const holder = new Holder(stage, first, 'x')
+    stage.after(promiseMs, () => {
+      const { sessions } = world.counts
+      lost.crash()
+      holder.failOverTo(second)
+      stage.when(
+        () => world.counts.sessions > sessions,
+        () => {
+          holder.client.crash(undefined)
+          stage.expectRecovery(4 * promiseMs, () => missingRecovery([first, second]))
+        },
+      )
+    })
+  },
+)
 
 function closeInFailover(stage: Stage): void {
   const { world, random } = stage

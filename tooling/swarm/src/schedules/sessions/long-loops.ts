@@ -77,3 +77,30 @@ export const sideRenewals: Schedule = inRounds({
     sometimes(1, random.pick([...faults, () => node.give({ kind: 'leave' })]))
   },
 })
+
+/**
+ * A holder converts its locks down, and blocks before it has read the answers. A rival takes those names, and the holder's node
+ * leaves. So the keepalive thread must repeat the conversions, and the program must not read the end of its old route (C10).
+ */
+export const takeOverAfterCalls: Schedule = once(
+  'take-over-after-calls',
+  6,
+  (options) => staged({ ...options, clients: [], leasesDiffer: false }, voters(3)),
+  (stage, first) => {
+    const { promiseMs, random, world } = stage
+    const holder = new Holder(stage, first, 'x', { hasThread: true })
+    const { client } = holder
+    holder.nodes = stage.others(first)
+    stage.after(promiseMs, () => {
+      const terms = { mode: 'NL', noQueue: false, queueFair: false } as const
+      for (const lock of client.locks.values())
+        if (lock.granted) client.convert(lock, { ...terms, value: world.nextValue() })
+      client.block(3 * promiseMs)
+      const rival = new Holder(stage, random.pick(holder.nodes), 'x')
+      stage.after(promiseMs, () => first.give({ kind: 'leave' }))
+      stage.after(4 * promiseMs, () => {
+        for (const one of [holder, rival]) one.assertHolds('after the take-over', 'lost-lock')
+      })
+    })
+  },
+)

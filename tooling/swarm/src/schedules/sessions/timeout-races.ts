@@ -5,6 +5,7 @@
 import { createRandom } from '@holdfast/primitives'
 import type { WorldNode } from '../../base/world-node.ts'
 import { Violation } from '../../checkers/checker.ts'
+import type { ClientSetup } from '../../client/contract.ts'
 import { changeTiming } from '../../faults/admin-commands.ts'
 import type { SwarmOptions } from '../../world/options.ts'
 import { Holder } from '../script/holder.ts'
@@ -28,6 +29,8 @@ interface Race extends Stage {
   /** The holder hangs until shortly before or after the end of its lease. These nodes restart meanwhile. */
   silence(holder: Holder, ...restarted: readonly WorldNode[]): void
 }
+
+type Play = (race: Race, holder: Holder) => void
 
 function threeNodes(options: SwarmOptions): SwarmOptions {
   const isOnStore = createRandom(`${options.seed}/cluster`).chance(1, 3)
@@ -65,9 +68,9 @@ function race(name: string, play: (race: Race) => void, cluster = threeNodes): S
 }
 
 /** The race begins when a holder at `a` has its locks and its extension. */
-function registered(name: string, play: (race: Race, holder: Holder) => void): Schedule {
+function registered(name: string, play: Play, setup?: Partial<ClientSetup>): Schedule {
   return race(name, (stage) => {
-    const holder = new Holder(stage, stage.a, 'x')
+    const holder = new Holder(stage, stage.a, 'x', setup)
     stage.at(1, () => play(stage, holder))
   })
 }
@@ -89,6 +92,64 @@ function close(node: WorldNode): WorldNode {
   node.disk.record = record ?? node.disk.record
   return node
 }
+
+function registerInLostView(stage: Race): void {
+  const { a, b, c, at, when, world, silence } = stage
+  const { record } = world.store
+  const reachStandby = cutFromStore(stage, [b, c])
+  partition(stage, [a])
+  // Before its view is active, `a` goes on granting its own names, and the others still have their leases.
+  const isEarly = stage.random.chance(2, 3)
+  when(
+    () => a.machine?.view?.members.length === 1 && (isEarly || isActiveWithout(a, b)),
+    () => {
+      const holder = new Holder(stage, a, 'x')
+      at(0.5, () => {
+        silence(holder)
+        a.crash()
+        world.store.promote(record)
+        reachStandby()
+      })
+    },
+  )
+}
+
+const FAILOVER_RACES: Readonly<Record<string, Play>> = {
+  'silent-after-failover': ({ b, at, silence }, holder) => {
+    holder.failOverTo(b)
+    at(1, () => silence(holder, b))
+  },
+  // The failover round of route 2 reaches `a` after that of route 3. Then only `a` stays.
+  'failovers-overtake': (stage, holder) => {
+    const { a, b, c, at, silence } = stage
+    loseLinkFor(stage, { from: b, to: a }, 1)
+    holder.failOverTo(b)
+    at(0.5, () => holder.failOverTo(c))
+    at(2.5, () => silence(holder, b, c))
+  },
+  // The failover round of `b` reaches only `a`, and `b` dies. `c` could answer a poll, and then accepts the client.
+  'failover-reaches-one': ({ a, b, c, at, when, loseLink }, holder) => {
+    loseLink({ from: b, to: c })
+    holder.failOverTo(b)
+    at(0.4, () => b.crash())
+    when(
+      () => isActiveWithout(c, b),
+      () =>
+        at(0.3, () => {
+          loseLink({ from: c, to: a })
+          holder.failOverTo(c)
+        }),
+    )
+  },
+}
+
+/**
+ * Here the failover round itself carries the new route's entry, so one member may have it and another not (T4, T5). A newer
+ * client registers in a round before that one.
+ */
+export const olderFailoverRaces: readonly Schedule[] = Object.entries(FAILOVER_RACES).map(
+  ([name, play]) => registered(`older-${name}`, play, { hasOlderFailover: true, hasThread: false }),
+)
 
 export const timeoutRaces: readonly Schedule[] = [
   registered('silent-holder', ({ a, random, isolate, silence }, holder) => {
@@ -134,33 +195,8 @@ export const timeoutRaces: readonly Schedule[] = [
     for (let count = 0; count < 6; count += 1) revokeOne(stage, false)
     stage.at(1, () => stage.restart(stage.random.pick(stage.others())))
   }),
-  registered('silent-after-failover', ({ b, at, silence }, holder) => {
-    holder.failOverTo(b)
-    at(1, () => silence(holder, b))
-  }),
-  // The failover round of route 2 reaches `a` after that of route 3. Then only `a` stays.
-  registered('failovers-overtake', (stage, holder) => {
-    const { a, b, c, at, silence } = stage
-    loseLinkFor(stage, { from: b, to: a }, 1)
-    holder.failOverTo(b)
-    at(0.5, () => holder.failOverTo(c))
-    at(2.5, () => silence(holder, b, c))
-  }),
-  // The failover round of `b` reaches only `a`, and `b` dies. `c` could answer a poll, and then accepts the client.
-  registered('failover-reaches-one', ({ a, b, c, at, when, loseLink }, holder) => {
-    loseLink({ from: b, to: c })
-    holder.failOverTo(b)
-    at(0.4, () => b.crash())
-    when(
-      () => isActiveWithout(c, b),
-      () =>
-        at(0.3, () => {
-          loseLink({ from: c, to: a })
-          holder.failOverTo(c)
-        }),
-    )
-  }),
-  // The same, but the client dies, too. No later view restarts the poll of `a`.
+  ...Object.entries(FAILOVER_RACES).map(([name, play]) => registered(name, play)),
+  // As in `failover-reaches-one`, but the client dies, too. No later view restarts the poll of `a`.
   registered('failover-dies-with-client', ({ b, c, at, restart, loseLink }, holder) => {
     const { starts } = b
     loseLink({ from: b, to: c, until: () => b.starts > starts })
@@ -196,24 +232,10 @@ export const timeoutRaces: readonly Schedule[] = [
   race(
     'registered-in-lost-view',
     (stage) => {
-      const { a, b, c, at, when, world, silence } = stage
-      const { record } = world.store
-      const reachStandby = cutFromStore(stage, [b, c])
-      partition(stage, [a])
-      // Before its view is active, `a` goes on granting its own names, and the others still have their leases.
-      const isEarly = stage.random.chance(2, 3)
-      when(
-        () => a.machine?.view?.members.length === 1 && (isEarly || isActiveWithout(a, b)),
-        () => {
-          const holder = new Holder(stage, a, 'x')
-          at(0.5, () => {
-            silence(holder)
-            a.crash()
-            world.store.promote(record)
-            reachStandby()
-          })
-        },
-      )
+      // No registration completes while the store has the note of T8, and the first one erases it.
+      const { client } = new Holder(stage, stage.b, 'first')
+      stage.at(0.7, () => client.close())
+      stage.at(1, () => registerInLostView(stage))
     },
     (options) =>
       stagedOnStore({ ...options, clients: [] }, 3, 0, {
@@ -304,4 +326,24 @@ export const secondCrashInSilence: Schedule = race(
     })
   },
   (options) => onlyVoter({ ...options, clients: [] }),
+)
+
+/** No note can go, and a holder fails over. Its failover round must not complete the registration that waits for that (T8). */
+export const noteOutlastsAFailover: Schedule = race(
+  'note-outlasts-a-failover',
+  (stage) => {
+    const { a, b, c, at, world, silence } = stage
+    for (const { disk } of [a, b, c])
+      disk.setBehaviour({ ...world.options.disk, failurePerMille: 1_000 })
+    const holder = new Holder(stage, a, 'x')
+    // The round begins after the registration only if the base lease of `b` has had to catch up.
+    const healsAt = world.simulation.now + 0.9 * stage.promiseMs
+    at(0.55, () => stage.lose(['support'], { to: b, until: () => world.simulation.now > healsAt }))
+    at(0.8, () => holder.failOverTo(b))
+    at(1.8, () => {
+      silence(holder, a, b, c)
+      for (const { disk } of [a, b, c]) disk.setBehaviour(world.options.disk)
+    })
+  },
+  (options) => staged({ ...options, clients: [] }, voters(3)),
 )

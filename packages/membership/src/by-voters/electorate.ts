@@ -92,13 +92,19 @@ function candidatesOf(state: VoterState, base: View): readonly Candidate[] {
 
 function candidateMembers(state: VoterState, base: View): readonly Candidate[] {
   const isClosing = base.members.every((member) => isLeaving(state, member))
+  // A member on probation is better than no voter.
+  const areVotersLeaving =
+    !isClosing &&
+    base.voters.every(({ node }) =>
+      base.members.some((member) => member.node === node && isLeaving(state, member)),
+    )
   return base.members.flatMap((member) => {
     const { node, storageId, address, joined: since } = member
     const votes = isLeavingForGood(state, member) ? 0 : member.votes
     const hasVote = votesOf(base, node) > 0
     const stays = isClosing || !isLeaving(state, member)
-    const mayVote =
-      hasVote || (stays && isLive(state, base, node) && hasPassedProbation(state, node))
+    const isTrusted = areVotersLeaving || hasPassedProbation(state, node)
+    const mayVote = hasVote || (stays && isLive(state, base, node) && isTrusted)
     if (storageId === undefined || votes === 0 || !mayVote) return []
     return [{ voter: { node, storageId, votes, address }, hasVote, stays, since }]
   })

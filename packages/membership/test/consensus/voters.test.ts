@@ -49,6 +49,20 @@ describe('the only vote of a member that leaves', () => {
     expect(votersOf(world, 'a')).toBe(row.voters)
   })
 
+  it.each([false, true])(
+    'goes to a member that has only just joined; permanent: %s',
+    (permanent) => {
+      const world = running({ genesis: ['a'], hosts: { b: late } })
+      world.start('b')
+      world.runUntil(() => world.serves('a', 'b'), 5000)
+      world.input('a', { kind: 'leave', permanent })
+      world.run(100)
+      world.input('a', { kind: 'handed-over' })
+      world.run(10_000)
+      expect([world.process('a').ended, world.serves('b')]).toEqual(['left', true])
+    },
+  )
+
   it('goes to a member of 0.5.0, which echoes no poll', () => {
     const world = withStandby()
     world.rule = (from, _, message) => {

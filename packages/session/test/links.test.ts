@@ -1,6 +1,7 @@
-/** The rules Z1 to Z3 of `docs/failover.md`. Connection 1 leads to the home n1, and connection 2 to n2. */
+/** The rules Z1 to Z3 and U2 of `docs/failover.md`. Connection 1 leads to the home n1, and connection 2 to n2. */
 import { expect, test } from 'vitest'
 import { clientLimits, createRoutedSession } from '../src/internal.ts'
+import { Scheduler } from '../src/ledger/scheduler.ts'
 import { Directory } from '../src/links/directory.ts'
 
 const ids = [1, 2]
@@ -18,12 +19,17 @@ class Play {
   now = 0
   outputs = []
   readonly #names = namesAt('n2')
-  readonly session = createRoutedSession({
-    limits: clientLimits({ sessionTimeoutMs: 0 }),
-    first: 1,
-    offer: { secret: 'secret_of_this_test', lasts: true },
-    hasLinks: true,
-  })
+  readonly session
+
+  constructor(scheduler?: Scheduler) {
+    this.session = createRoutedSession({
+      limits: clientLimits({ sessionTimeoutMs: 0 }),
+      first: 1,
+      offer: { secret: 'secret_of_this_test', lasts: true },
+      hasLinks: true,
+      scheduler,
+    })
+  }
 
   put(input) {
     this.session.handle(input, this.now)
@@ -60,10 +66,10 @@ class Play {
   }
 
   /** Takes a lock that n2 masters, and returns the connection of its request. */
-  hold() {
+  hold(resource = this.#names.pop()) {
     const [call, lock] = [this.session.nextNumber(), this.session.nextNumber()]
     const terms = { mode: 'EX', noQueue: false, useValue: false, notify: false, alone: true }
-    const request = { kind: 'request', call, lock, resource: this.#names.pop(), ...terms }
+    const request = { kind: 'request', call, lock, resource, ...terms }
     this.session.failover.mayUseLink = call
     this.put({ kind: 'call', call: request })
     const { connection } = this.outputs.find((one) => one.call === request)
@@ -73,8 +79,8 @@ class Play {
 }
 
 /** A busy session, whose link at n2 waits for the home's record. */
-function recording() {
-  const play = new Play()
+function recording(scheduler?: Scheduler) {
+  const play = new Play(scheduler)
   play.open(1)
   play.event(1, { kind: 'attached', id: 'id' })
   play.pong(1)
@@ -89,8 +95,8 @@ function recording() {
   return play
 }
 
-function linked() {
-  const play = recording()
+function linked(scheduler?: Scheduler) {
+  const play = recording(scheduler)
   play.pong(1)
   return play
 }
@@ -128,4 +134,17 @@ test('an open link serves the failover when the home is lost', () => {
   play.put({ kind: 'disconnected', connection: 1, reason: 'cut' })
   expect([play.sent(2, 'reopen').length, play.sent(2, 'attach').length]).toEqual([1, 1])
   expect(play.outputs.filter(({ kind }) => kind === 'dial')).toEqual([])
+})
+
+test('U2: a request does not wait for the flush of a session that has ended', () => {
+  const [scheduler, resource] = [new Scheduler(), namesAt('n2')[0]]
+  const ended = linked(scheduler)
+  const connection = ended.hold(resource)
+  const { lock } = ended.sent(connection, 'request').at(-1)
+  const conversion = { call: ended.session.nextNumber(), lock, mode: 'NL' }
+  const terms = { noQueue: false, queueFair: false, useValue: false }
+  ended.put({ kind: 'call', call: { kind: 'convert', ...conversion, ...terms } })
+  ended.event(connection, { kind: 'completion', ...conversion, outcome: 'granted' })
+  ended.put({ kind: 'close' })
+  expect(linked(scheduler).hold(resource)).toBe(2)
 })

@@ -259,8 +259,11 @@ export class Scheduler {
     newer.delete(key)
     older.delete(key)
     this.#occupy(tree, converter)
+    // The flush of an ended session ends at once, before the call is in its tree. That must not delete the tree.
+    tree.unsettled += 1
     converter.hooks?.flush(tree.root, () => this.#release(tree, 1), now) // U2
-    return true
+    tree.unsettled -= 1
+    return tree.unsettled > 0
   }
 
   #noteConversion(root: ResourceName, sender: Sender): void {

@@ -127,6 +127,35 @@ describe('C1: no gap', () => {
   })
 })
 
+describe('a step of synchronous work outlasts the first lease of the next node', () => {
+  function attached() {
+    const session = holding()
+    session.ping()
+    session.pong(1, AUTHORITY_MS, { extendedMs: 10_000 })
+    session.cut(1)
+    session.dialed(2)
+    return session
+  }
+
+  test('its pong is not confirmed', () => {
+    const session = attached()
+    session.now += 5_000
+    session.promise(2)
+    expect(session.sent('confirm')).toEqual([])
+  })
+
+  test('if it expires behind the confirm, the session goes on to another node', () => {
+    const session = attached()
+    session.now += 2_000
+    session.promise(2)
+    session.event(2, { kind: 'closed', reason: 'session-expired' })
+    session.pass(200)
+    session.replayAt(3)
+    const ends = session.take().filter((step) => /confirm|closed|ended/.test(step))
+    expect(ends).toEqual(['2 confirm', '3 confirm'])
+  })
+})
+
 describe('C2: only the newest attach', () => {
   test.each([
     ['does not answer', (session) => session.pass(950)],

@@ -387,7 +387,9 @@ export class FailoverManager implements CallSink, LinksContext {
   #onClosed(event: Event<'closed'>, now: Instant): void {
     const { conn } = this
     const { lease } = conn
-    if (!this.#outlivesHome || !FAILOVER_REASONS.includes(event.reason)) {
+    // A new route may expire before its `confirm` arrives. The lease that the session has kept is still recorded (C2).
+    const isLateConfirm = event.reason === 'session-expired' && this.#phase === 'resuming'
+    if (!this.#outlivesHome || !(isLateConfirm || FAILOVER_REASONS.includes(event.reason))) {
       // The program must stop using its locks before the node receives `close`.
       this.#owner.onNews?.({ kind: 'ended', end: toEnd(event) })
       conn.attached = undefined

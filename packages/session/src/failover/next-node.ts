@@ -29,6 +29,8 @@ export interface NextNodeContext {
  * program itself may be slow.
  */
 const ANSWER_PART = 3 / 10
+/** The fraction of the candidate's first lease that must be left for the way of the `confirm`. */
+const CONFIRM_PART = 1 / 10
 
 export class NextNode {
   /** The candidate. */
@@ -139,6 +141,9 @@ export class NextNode {
 
   /** A node whose own lease is about to expire must not cost the session the time to find a better one. */
   isWorthFailover(next: NodeConnection, isEmpty: boolean, now: Instant): boolean {
+    // The program has blocked since its ping. The node would end the route before the `confirm`, which stops the thread.
+    const leftMs = next.lease.until - now
+    if (!isEmpty && leftMs < (next.lease.lastGrant?.authorityMs ?? 0) * CONFIRM_PART) return false
     const { lease } = this.#context.current()
     const fullMs = lease.lastGrant?.authorityMs ?? 0
     // Without locks no deadline presses, so the session can try another node.

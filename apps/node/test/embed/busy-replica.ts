@@ -1,4 +1,6 @@
 /** A replica on the SQLite file of its argument. It runs each function that it is sent by name, and sends the result. */
+import { existsSync, writeFileSync } from 'node:fs'
+import { setTimeout as delay } from 'node:timers/promises'
 import { sqlite } from '@holdfast/store-sqlite'
 import { embed } from '../../src/index.ts'
 
@@ -12,6 +14,7 @@ const cluster = await embed({
 })
 const space = cluster.lockspace('shop')
 const names = (prefix) => Array.from({ length: 30 }, (_, at) => `${prefix}/${at}`)
+const never = new Int32Array(new SharedArrayBuffer(4))
 let locks = []
 
 const nodesOfLocks = async () => {
@@ -32,10 +35,9 @@ const steps = {
   },
   /** Blocks until the file exists. */
   block(until) {
-    const { existsSync } = process.getBuiltinModule('node:fs')
     process.send('blocks')
-    while (!existsSync(until)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20)
-    return locks.filter(({ held }) => held).length
+    while (!existsSync(until)) Atomics.wait(never, 0, 0, 20)
+    return steps.countHeld()
   },
   lock: (prefix) => Promise.all(names(prefix).map((one) => space.request(one, () => undefined))),
   async countFree(prefix) {
@@ -46,6 +48,23 @@ const steps = {
   async unlock() {
     await Promise.all(locks.map((lock) => lock.convert('PR')))
     await Promise.all(locks.map((lock) => lock.unlock()))
+  },
+  /** Orders it for the node of that name, and waits until that has obeyed. */
+  async order(text) {
+    await cluster.order(text)
+    const [verb, node] = text.split(' ')
+    const stateOf = async () =>
+      (await cluster.status()).members.find((one) => one.node === node).state
+    while (((await stateOf()) === 'drained') !== (verb === 'drain')) await delay(50)
+  },
+  countHeld: () => locks.filter(({ held }) => held).length,
+  /** Exits, and tells how many locks it believed to hold until the file exists. */
+  exitSlowly(until) {
+    process.on('exit', () => {
+      while (!existsSync(until)) Atomics.wait(never, 0, 0, 20)
+      writeFileSync(`${until}.held`, String(steps.countHeld()))
+    })
+    process.exit()
   },
   exit: () => process.exit(),
   close: () => cluster.close(),

@@ -2,7 +2,7 @@
 /** Busy replicas, as real processes, whose programs have locks at each other's nodes. */
 import { fork } from 'node:child_process'
 import { on } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
@@ -39,6 +39,19 @@ test.for(ENDS)('a running replica keeps its locks when another %s', async ([, en
   expect(await c.run('countFree', 'a')).toBe(0)
   expect(await a.run('unlock')).toBe('done')
   expect(await c.run('countFree', 'a')).toBe(30)
+})
+
+test('a replica keeps its locks through a drain and a resume, and loses all together at its exit', async () => {
+  const { replicas, go } = await startReplicas()
+  const [a, , c] = replicas
+  for (const text of ['drain a', 'resume a']) await c.run('order', text)
+  expect(await a.run('lock', 'later')).toHaveLength(30)
+  expect([await a.run('countHeld'), await c.run('countFree', 'a')]).toEqual([30, 0])
+  const exit = a.run('exitSlowly', go)
+  expect(await c.run('lock', 'a')).toHaveLength(30)
+  writeFileSync(go, '')
+  await exit
+  expect(readFileSync(`${go}.held`, 'utf8')).toBe('0')
 })
 
 test.for([...ENDS, ['stays', () => delay(5_000)]])(

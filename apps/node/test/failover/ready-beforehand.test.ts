@@ -72,6 +72,29 @@ test.each([
   expect(await ask(0)).toBe('held true')
 })
 
+test('programs work in steps while each node restarts', async () => {
+  const path = join(newFolder(), 'holdfast.db')
+  const start = (name: string, port = 0) =>
+    startNode(name, { store: sqlite(path), timing: 'wan', listen: { port } })
+  const nodes = [await start('n1'), await start('n2'), await start('n3')]
+  const address = nodes.map((node) => node.address)
+  const asks = []
+  for (const stepMs of [1_300, 5_000, 12_000])
+    asks.push(
+      await startProgram({
+        address,
+        name: `${stepMs}`,
+        stepMs,
+        options: { sessionTimeoutMs: 10_000 },
+      }),
+    )
+  for (const node of nodes) {
+    await node.leave()
+    await start(node.name, Number(new URL(node.address).port))
+  }
+  expect(await Promise.all(asks.map((ask) => ask()))).toEqual(asks.map(() => 'held true'))
+})
+
 onLinux(
   'a program blocks with a full pool and no CA file, and knows its node by name',
   async () => {

@@ -38,7 +38,8 @@ process.stdout.write('ready\n')
 const never = new Int32Array(new SharedArrayBuffer(4))
 while (!existsSync('go') && lock.held) {
   if (has.runningLoop) await delay(50)
-  else Atomics.wait(never, 0, 0, 50)
+  else Atomics.wait(never, 0, 0, has.stepMs ?? 50)
+  if (has.stepMs) await delay(2)
 }
 // This needs a node, which the program may know only from its thread.
 if (lock.held) await space.acquire(`${name}/later`, { timeoutMs: 20_000 })

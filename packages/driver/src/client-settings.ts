@@ -109,10 +109,11 @@ export function tokenSourceOf({
   tokenFile,
 }: Pick<ClientSettings, 'token' | 'tokenFile'>): string | (() => Promise<string>) | undefined {
   if (token === undefined || tokenFile === undefined) return token
+  const path = readPath(tokenFile)
   return async () => {
     try {
       // A pipe gives its token only once.
-      return (await stat(readPath(tokenFile))).isFile() ? await readTokenFile(tokenFile) : token
+      return (await stat(path)).isFile() ? await readTokenFile(path) : token
     } catch {
       // The file is being replaced.
       return token

@@ -16,7 +16,11 @@ export interface TextFileOptions {
 
 /** Reads a typed path, without the space and the quotes around it, and with `~/` for the home. A path that exists stays as it is. */
 export function readPath(text: string): string {
-  return existsSync(text) ? text : readPlain(text).replace(/^~(?=\/)/, () => homedir())
+  return existsSync(text) ? text : cleanPath(text)
+}
+
+function cleanPath(text: string): string {
+  return readPlain(text).replace(/^~(?=\/)/, () => homedir())
 }
 
 /**
@@ -37,8 +41,13 @@ function decode(bytes: Buffer, path: string): string {
 
 /** Counts what it reads, because a pipe or a device tells no size, and a file may grow. */
 async function readBytes(path: string, bytesMax: number): Promise<Buffer> {
+  // As `readPath`, which would stop the thread if the file system hangs.
+  const found = await stat(path).then(
+    () => path,
+    () => cleanPath(path),
+  )
   // `end` counts inclusively, so the stream gives one byte beyond the limit.
-  const bytes = Buffer.concat(await createReadStream(readPath(path), { end: bytesMax }).toArray())
+  const bytes = Buffer.concat(await createReadStream(found, { end: bytesMax }).toArray())
   if (bytes.length <= bytesMax) return bytes
   throw new Error(`${path} is larger than ${sizeOf(bytesMax)}: shorten it, or name another file`)
 }

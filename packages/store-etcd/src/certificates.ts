@@ -2,31 +2,20 @@
 import { createPrivateKey } from 'node:crypto'
 import { createSecureContext, type SecureContext } from 'node:tls'
 import { StoreSetupError } from '@holdfast/store'
-import { certificateIn, orRefuse, readSmallFile } from '@holdfast/store/internal'
+import { certificateIn, followFiles, orRefuse } from '@holdfast/store/internal'
 
 export type Paths = Partial<Record<'ca' | 'cert' | 'key', string>>
 
-/**
- * Throws `StoreSetupError` for an invalid file. The returned function reloads the files, and keeps the last
- * good ones while a renewal is half written.
- */
-export function certificatesAt(paths: Paths): () => SecureContext {
-  let context = contextOf(paths, false)
-  return () => {
-    try {
-      context = contextOf(paths, true)
-    } catch {
-      // The next connection tries again.
-    }
-    return context
-  }
+/** Throws `StoreSetupError` for an invalid file. The returned function follows a renewal of the files. */
+export function certificatesAt(paths: Paths): () => Promise<SecureContext> {
+  return followFiles((read) => contextOf(paths, read))
 }
 
-function contextOf(paths: Paths, isAgain: boolean): SecureContext {
+function contextOf(paths: Paths, read: (path: string) => Buffer): SecureContext {
   const [ca, cert, key] = (['ca', 'cert', 'key'] as const).map((name) => {
     const path = paths[name]
     if (path === undefined) return undefined
-    return orRefuse(`${name}: the file cannot be read`, () => String(readSmallFile(path, isAgain)))
+    return orRefuse(`${name}: the file cannot be read`, () => String(read(path)))
   })
   if (ca !== undefined) certificateIn(ca, 'ca: the file')
   const own = cert === undefined ? undefined : certificateIn(cert, 'cert: the file')

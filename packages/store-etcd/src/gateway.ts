@@ -3,7 +3,7 @@ import { Agent, request } from 'node:http'
 import { Agent as SecureAgent } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { StoreSetupError } from '@holdfast/store'
-import { checkServerIdentity, lookupOf } from '@holdfast/store/internal'
+import { connectWith, lookupOf } from '@holdfast/store/internal'
 import { diagnoseDisconnect, gatewayRejection, setupErrorIn } from './errors.ts'
 import type { Settings } from './settings.ts'
 
@@ -40,8 +40,9 @@ export class Gateway {
     const connect = agent.createConnection.bind(agent)
     agent.createConnection = (target, done) => {
       this.#renewedAtS = process.uptime()
-      return connect(Object.assign({ secureContext: tls?.(), checkServerIdentity }, target), done)
+      return connect(target, done)
     }
+    if (tls) connectWith(agent, async () => ({ secureContext: await tls() }))
     return agent
   }
 
@@ -181,7 +182,8 @@ export class Gateway {
     signal: AbortSignal,
   ): Promise<Error> {
     const hasHungUp = !hasServed && (cause.code === 'ECONNRESET' || cause.code === 'EPIPE')
-    if (hasHungUp) return (await diagnoseDisconnect(url, this.#settings.tls?.(), signal)) ?? cause
+    if (hasHungUp)
+      return (await diagnoseDisconnect(url, await this.#settings.tls?.(), signal)) ?? cause
     return setupErrorIn(cause.message, cause) ?? cause
   }
 }

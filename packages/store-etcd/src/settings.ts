@@ -11,7 +11,7 @@ export interface Settings {
   readonly prefix: string
   readonly login: { readonly name: string; readonly password: string } | undefined
   /** Returns the current certificates. */
-  readonly tls: (() => SecureContext) | undefined
+  readonly tls: (() => Promise<SecureContext>) | undefined
   /** True when a certificate or the key is no plain file. */
   readonly hasPipe: boolean
 }

@@ -115,7 +115,8 @@ describe.skipIf(!hasPrograms)(
       await expect(read()).rejects.toThrow()
       install('client', '.pem')
       install('client', '.key')
-      expect(await read()).toBeUndefined()
+      // A slow read serves the next connection.
+      await expect.poll(read).toBeUndefined()
       install('server', '.pem')
       expect(await read()).toBeUndefined()
       writeFileSync(at('live.pem'), '')

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
 import { text } from 'node:stream/consumers'
-import { checkServerIdentity, lookupOf } from '@holdfast/store/internal'
+import { connectWith, lookupOf } from '@holdfast/store/internal'
 import { delay } from '@holdfast/transport/timers'
 import { connectionError } from './errors.ts'
 import type { Reply } from './reply.ts'
@@ -30,9 +30,7 @@ export class ApiClient {
   constructor({ server, serviceAccountDir }: Settings) {
     this.#server = server
     this.#account = serviceAccountAt(serviceAccountDir)
-    const connect = this.#agent.createConnection.bind(this.#agent)
-    this.#agent.createConnection = (target, done) =>
-      connect(Object.assign({}, target, { ca: this.#account.ca(), checkServerIdentity }), done)
+    connectWith(this.#agent, async () => ({ ca: await this.#account.ca() }))
   }
 
   /** A GET, or a PATCH. It repeats a write only after status 429, with which the server has not executed it. */
@@ -55,12 +53,13 @@ export class ApiClient {
     for (const socket of Object.values(this.#agent.freeSockets).flat()) socket?.destroy()
   }
 
-  #send(path: string, signal: AbortSignal, patch?: Patch): Promise<IncomingMessage> {
-    return new Promise((resolve, reject) => {
+  async #send(path: string, signal: AbortSignal, patch?: Patch): Promise<IncomingMessage> {
+    const token = await this.#account.token()
+    return await new Promise((resolve, reject) => {
       signal.throwIfAborted()
       const headers = {
         accept: 'application/json',
-        authorization: `Bearer ${this.#account.token()}`,
+        authorization: `Bearer ${token}`,
         'user-agent': 'holdfast',
         ...(patch && { 'content-type': `application/${patch.type}` }),
       }

@@ -1,53 +1,41 @@
 /** Reads the files of a pod's service account, which the kubelet replaces while the pod runs. */
 import { join } from 'node:path'
 import { StoreSetupError } from '@holdfast/store'
-import { certificateIn, readSmallFile } from '@holdfast/store/internal'
+import { certificateIn, followFiles, readSmallFile } from '@holdfast/store/internal'
 
 export interface ServiceAccount {
-  token(): string
+  token(): Promise<string>
   /** The certificate authorities of the API server, in PEM form. */
-  ca(): string
+  ca(): Promise<string>
 }
 
 /** Throws `StoreSetupError` for an invalid file. Each call of a method reads its file again. */
 export function serviceAccountAt(folder: string): ServiceAccount {
-  return {
-    token: keepingLastGood(() => readToken(join(folder, 'token'))),
-    ca: keepingLastGood(() => readAuthorities(join(folder, 'ca.crt'))),
-  }
+  const follow = (
+    name: string,
+    check: (text: string, path: string) => void,
+  ): (() => Promise<string>) =>
+    followFiles((read) => {
+      const path = join(folder, name)
+      const text = String(read(path)).trim()
+      check(text, path)
+      return text
+    }, readBytes)
+  return { token: follow('token', checkToken), ca: follow('ca.crt', certificateIn) }
 }
 
 export function readNamespace(folder: string): string {
-  return readText(join(folder, 'namespace'))
+  return String(readBytes(join(folder, 'namespace'))).trim()
 }
 
-function keepingLastGood(read: () => string): () => string {
-  let text = read()
-  return () => {
-    try {
-      text = read()
-    } catch {
-      // The file is being replaced. The next call tries again.
-    }
-    return text
-  }
-}
-
-function readToken(path: string): string {
-  const token = readText(path)
-  if (/^[!-~]+$/.test(token)) return token
+function checkToken(token: string, path: string): void {
+  if (/^[!-~]+$/.test(token)) return
   throw new StoreSetupError(`${path} has no token: mount that of a service account there`)
 }
 
-function readAuthorities(path: string): string {
-  const text = readText(path)
-  certificateIn(text, path)
-  return text
-}
-
-function readText(path: string): string {
+function readBytes(path: string): Buffer {
   try {
-    return String(readSmallFile(path, true)).trim()
+    return readSmallFile(path, true)
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
     const advice =

@@ -117,10 +117,12 @@ describe('the service account', () => {
     await store.read('c', signal)
     write('token', '\uFEFFsecond\r\n')
     renew()
-    await store.read('c', signal)
+    // A slow read serves the next request.
+    const sent = () => store.read('c', signal).then(() => requests.at(-1))
+    await expect.poll(sent).toBe('GET Bearer second')
     for (const name of ['token', 'ca.crt']) write(name, '')
-    await store.read('c', signal)
-    expect(requests).toEqual(['GET Bearer first', 'GET Bearer second', 'GET Bearer second'])
+    expect(await sent()).toBe('GET Bearer second')
+    expect(requests[0]).toBe('GET Bearer first')
   })
 
   test('sends no token to a server of another authority', async () => {
@@ -149,7 +151,7 @@ describe('the settings', () => {
     expect(store.host).toBe(host)
     await store.check('c', signal)
     renew(other)
-    await expect(store.check('c', signal)).rejects.toThrow('does not match')
+    await expect.poll(() => failureOf(store.check('c', signal))).toContain('does not match')
   })
 
   test('may have an IPv6 address that Node.js fails to match', async ({ skip }) => {

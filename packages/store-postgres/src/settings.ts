@@ -52,8 +52,8 @@ export interface Settings {
   filePassword?: string | undefined
   /** True when the pool prepares each new connection. */
   hasHooks(): boolean
-  /** The options for a new client. Throws `StoreSetupError`. */
-  config(): object
+  /** The options for a new client. Rejects with `StoreSetupError`. */
+  config(): Promise<object>
   /** Emits each distinct warning once. */
   warn(message: string): void
 }
@@ -90,9 +90,9 @@ export function readSettings(database: PostgresPool | string): Settings {
       Boolean(
         options.onConnect ?? options.verify ?? options.Client ?? pool?.rawListeners?.('connect')[0],
       ),
-    config: () => ({
+    config: async () => ({
       ...copyOf(options),
-      ...(ssl && { ssl: ssl() }),
+      ...(ssl && { ssl: await ssl() }),
       // In the URL, it would make the driver replace `ssl`.
       ...(sslnegotiation && { sslnegotiation }),
       ...(binding && { enableChannelBinding: binding !== 'disable' }),

@@ -2,12 +2,7 @@
 import { createPrivateKey } from 'node:crypto'
 import tls, { type ConnectionOptions, type SecureContext, type SecureVersion } from 'node:tls'
 import { StoreSetupError } from '@holdfast/store'
-import {
-  certificateIn,
-  checkServerIdentity,
-  orRefuse,
-  readSmallFile,
-} from '@holdfast/store/internal'
+import { certificateIn, checkServerIdentity, followFiles, orRefuse } from '@holdfast/store/internal'
 
 type Parameters = Readonly<Record<string, string | undefined>>
 type Files = Partial<Record<(typeof FILES)[number], Buffer>>
@@ -36,23 +31,14 @@ export function unusedTlsParameters(given: Parameters): readonly string[] {
   return isOn ? [] : [...FILES, ...DETAILS].filter((name) => given[name])
 }
 
-/**
- * Supplies the `ssl` option for each new connection. While a renewal is half written, the last good files are
- * used.
- */
-export function tlsOf(given: Parameters, mode: string): () => ConnectionOptions | false {
-  if (mode === 'disable') return () => false
+/** Supplies the `ssl` option for each new connection, and follows a renewal of the files. */
+export function tlsOf(given: Parameters, mode: string): () => Promise<ConnectionOptions | false> {
+  if (mode === 'disable') return async () => false
   const checks = checksOf(given, mode)
-  let last: { readonly bytes: Buffer; readonly secureContext: SecureContext } | undefined
-  return () => {
-    try {
-      const files = readFiles(given, last !== undefined)
-      const bytes = Buffer.concat(Object.values(files))
-      if (!last?.bytes.equals(bytes)) last = { bytes, secureContext: contextOf(files, given) }
-    } catch (error) {
-      if (last === undefined) throw error
-    }
-    return { checkServerIdentity, ...checks, secureContext: last.secureContext }
+  let current: (() => Promise<SecureContext>) | undefined
+  return async () => {
+    current ??= followFiles((read) => contextOf(readFiles(given, read), given))
+    return { checkServerIdentity, ...checks, secureContext: await current() }
   }
 }
 
@@ -68,12 +54,12 @@ function checksOf(given: Parameters, mode: string): ConnectionOptions {
   return skipsName ? { checkServerIdentity: () => undefined } : {}
 }
 
-function readFiles(given: Parameters, isAgain: boolean): Files {
+function readFiles(given: Parameters, read: (path: string) => Buffer): Files {
   const files: Files = {}
   for (const name of FILES) {
     const path = given[name]
     if (!path || (name === 'sslrootcert' && path === 'system')) continue
-    files[name] = orRefuse(`the file of ${name} cannot be read`, () => readSmallFile(path, isAgain))
+    files[name] = orRefuse(`the file of ${name} cannot be read`, () => read(path))
   }
   return files
 }

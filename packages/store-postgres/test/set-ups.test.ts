@@ -136,7 +136,8 @@ describe.skipIf(!hasPrograms)(
       expect(await refusalOf(check())).toContain('sslcert')
       install('ann', '.pem')
       install('ann', '.key')
-      await check()
+      // A slow read serves the next connection.
+      await expect.poll(check).toBeUndefined()
       install('server', '.key')
       await expect(check()).resolves.toBeUndefined()
     })

@@ -3,38 +3,16 @@
  * @module
  */
 import { X509Certificate } from 'node:crypto'
-import { closeSync, openSync, readSync, statSync } from 'node:fs'
+import type { Agent } from 'node:http'
 import { isIPv6 } from 'node:net'
+import type { Duplex } from 'node:stream'
 import tls, { type PeerCertificate } from 'node:tls'
 import { StoreSetupError } from './store.ts'
 
 export { lookupOf } from '@holdfast/transport/internal'
+export { followFiles, readSmallFile } from './files.ts'
 export { hasRows, type Portable, portable, portableOf, type StoreSpec } from './portable.ts'
 export { sharedTimeouts } from './shared-timeout.ts'
-
-const FILE_BYTES_MAX = 2 ** 20
-
-/**
- * Reads a file of at most 1 MiB, also from a pipe or a device. `isAgain` refuses those: a pipe yields its
- * content only once, and the process would block until somebody writes again.
- */
-export function readSmallFile(path: string, isAgain = false): Buffer {
-  if (isAgain && !statSync(path).isFile()) throw new Error('it is no plain file')
-  const descriptor = openSync(path, 'r')
-  try {
-    const chunks: Buffer[] = []
-    for (let length = 0; length <= FILE_BYTES_MAX;) {
-      const chunk = Buffer.allocUnsafe(16_384)
-      const count = readSync(descriptor, chunk)
-      if (count === 0) return Buffer.concat(chunks)
-      chunks.push(chunk.subarray(0, count))
-      length += count
-    }
-    throw new Error('it is larger than 1 MiB')
-  } finally {
-    closeSync(descriptor)
-  }
-}
 
 /**
  * Throws `StoreSetupError` for a file that is truncated or has no certificate. `file` names it in the
@@ -51,6 +29,15 @@ export function certificateIn(text: string, file: string): X509Certificate {
 export function checkServerIdentity(host: string, cert: PeerCertificate): Error | undefined {
   const hasAddress = isIPv6(host) && new X509Certificate(cert.raw).checkIP(host) !== undefined
   return hasAddress ? undefined : tls.checkServerIdentity(host, cert)
+}
+
+/** Makes an agent wait for the current TLS options before each new connection. */
+export function connectWith(agent: Agent, optionsOf: () => Promise<object>): void {
+  const connect = agent.createConnection.bind(agent)
+  agent.createConnection = (target, done) =>
+    void optionsOf()
+      .then((options) => connect(Object.assign({ checkServerIdentity }, target, options)))
+      .then((socket) => done?.(null, socket as Duplex), done as (error: Error) => void)
 }
 
 /** Runs an operation on a file named in a URL, and wraps its error in a `StoreSetupError`. */

@@ -12,6 +12,7 @@ import { chmodSync, lstatSync, readFileSync } from 'node:fs'
 import { access, constants, lstat, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { tmpdir, uptime } from 'node:os'
 import { dirname, join } from 'node:path'
+import { isLate, isPoolFull } from '@holdfast/transport/internal'
 import { socketPathOf } from '@holdfast/transport/internal/sockets'
 import { clearInterval, setInterval, timeOfDay } from '@holdfast/transport/timers'
 
@@ -70,7 +71,25 @@ export async function readLoopbackToken(
   isOfCustomTransport = false,
 ): Promise<string | undefined> {
   const port = isOfCustomTransport ? address : (socketPathOf(address) ?? loopbackPort(address))
-  return port === undefined ? undefined : readNewest(tokenFile(port))?.text
+  if (port === undefined) return undefined
+  const listed = listFolders()
+  if ((await isLate(listed, LATE_MS.folders)) && !(await isPoolFull(LATE_MS.pool))) await listed
+  return readNewest(tokenFile(port))?.text
+}
+
+const LATE_MS = { folders: 50, pool: 250 }
+let listing: Promise<void> | undefined
+
+/**
+ * Resolves when the folders have answered, so that no synchronous read stops this thread on a hung file system. All
+ * callers share one call at a time, or they would fill the pool themselves.
+ */
+function listFolders(): Promise<void> {
+  listing ??= (async () => {
+    for (const folder of tokenFolders()) await readdir(folder).catch(() => undefined)
+    listing = undefined
+  })()
+  return listing
 }
 
 /** `mark`: the listener has saved sessions. `alive`: it runs, and may have others. */
@@ -122,7 +141,7 @@ async function ageOfParent(folder: string): Promise<number> {
   return timeOfDay() - (await stat(dirname(folder))).birthtimeMs
 }
 
-/** Synchronous, because a failover may need the token of a new node while the program has filled libuv's pool. */
+/** Synchronous, because a failover may need the token of a new node while the program has filled libuv's pool, or seldom yields. */
 function readNewest(name: string): Found | undefined {
   const found = tokenFolders().map((folder) => read(folder, name))
   // A killed node may have left an older token in a directory that the current node does not use.

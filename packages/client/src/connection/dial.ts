@@ -15,10 +15,11 @@ import type { SocketTransportOptions } from '@holdfast/transport/socket-options'
 import { delay, performance } from '@holdfast/transport/timers'
 import { tcpTransport } from '@holdfast/transport-tcp'
 import { webSocketTransport } from '@holdfast/transport-ws'
-import { readLoopbackToken, resolveAhead, type TlsSettings } from '@holdfast/transport-ws/internal'
+import { resolveAhead, type TlsSettings } from '@holdfast/transport-ws/internal'
 import { type ConnectAttempt, ConnectError } from '../base/errors.ts'
 import { JobQueue } from '../base/job-queue.ts'
 import { backoffMs } from '../base/retry.ts'
+import { abortable } from '../base/waiting.ts'
 import { isAddress, isLocalAddress } from './addresses.ts'
 import { createChannelPort } from './channel-port.ts'
 import { ClusterWatch } from './cluster-watch.ts'
@@ -27,6 +28,7 @@ import { firstToAnswer } from './first-to-answer.ts'
 import { withFreshCa } from './fresh-ca.ts'
 import { freshToken, type TokenSource } from './fresh-token.ts'
 import { keyOptions, type ListedMember, memberSourceOf } from './listed-members.ts'
+import { forgetLocalToken, lastLocalToken, readLocalToken } from './local-tokens.ts'
 import { withTokenReporting } from './token-reporting.ts'
 
 export interface DialOptions {
@@ -282,6 +284,8 @@ export function withClusterWatch(dial: Dial, given: readonly string[], options: 
       cluster,
       token,
       tokens: new Map(),
+      // A failover may wait for this dial, so it takes the last token, too.
+      isUrgent: true,
       ...(tls && { tls: await withFreshCa(tls) }),
     }
     return await dialOne(address, { ...dialing, ...(transport && { transport }) }, signal)
@@ -297,13 +301,12 @@ async function dialOne(
   dialing: Dialing,
   signal: AbortSignal | undefined,
 ): Promise<SessionPort | ConnectAttempt> {
-  const { cluster, token: forAll, tokens, outliveMs } = dialing
+  const { cluster, outliveMs } = dialing
   const isCustom = dialing.transport !== undefined
   const create = await creatorOf(address, dialing).catch(messageOf)
   if (typeof create === 'string') return finalFailure(address, create)
   const pair = dialing.members?.find((one) => one.address === address)?.pair
-  const known = forAll?.trim() ?? pair?.token ?? tokens.get(address)
-  const token = known ?? (await readLoopbackToken(address, isCustom))
+  const token = await abortable(tokenFor(address, dialing, pair?.token), signal)
   if (token === undefined) return noToken(address, isCustom)
   if (!/^[\x21-\x7e]{16,}$/.test(token)) {
     return finalFailure(
@@ -340,12 +343,23 @@ async function dialOne(
   } catch (error) {
     await transport?.close()
     if (signal?.aborted === true) throw signal.reason
+    if (Object(error).code === 'refused') forgetLocalToken(address, token)
     if (TransportError.is(error)) return attemptOf(error, address, dialing)
     if (!isCustom) throw error
     // An adapter may pass on the errors of its library.
     const mayPass = !(error instanceof TypeError)
     return { address, code: 'failed', detail: `${address}: ${messageOf(error)}`, mayPass }
   }
+}
+
+async function tokenFor(
+  address: string,
+  { token, tokens, transport, isUrgent }: Dialing,
+  ofPair: string | undefined,
+): Promise<string | undefined> {
+  const localToken = isUrgent ? lastLocalToken : readLocalToken
+  const known = token?.trim() ?? ofPair ?? tokens.get(address)
+  return known ?? (await localToken(address, transport !== undefined))
 }
 
 type Create = (options: SocketTransportOptions) => Transport | Promise<Transport>

@@ -3,9 +3,10 @@
  * fails or leaves.
  */
 import type { NodeStatus } from '@holdfast/session/internal'
-import { readLoopbackToken, resolveAhead } from '@holdfast/transport-ws/internal'
+import { resolveAhead } from '@holdfast/transport-ws/internal'
 import { isLocalAddress } from './addresses.ts'
 import { type DialOptions, type DialReport, shuffled } from './dial.ts'
+import { knownLocalTokens, readLocalToken } from './local-tokens.ts'
 import { addressFor, isSameEndpoint, loopbackOfSocket, textOfAddress } from './member-addresses.ts'
 
 /** How many other nodes a program knows at most. */
@@ -21,11 +22,15 @@ export interface OtherNodes {
    * again.
    */
   readonly tokens: ReadonlyMap<string, string>
+  /** That of the view whose members `tokens` has. */
+  epoch(): number
   /**
    * Drops nodes that are no longer members, and adds new ones, without dialing them. After the first call
    * with `isForLocks`, the default, it warns when there is no other node.
    */
   learn(status: NodeStatus, signal: AbortSignal, isForLocks?: boolean): Promise<void>
+  /** Takes the `tokens` that another thread has found. */
+  adopt(found: OtherNodes['tokens']): void
   /** The program locks, so it gets that warning from now on. */
   noteLocks(): void
   isOutdatedBy(view: Pick<NodeStatus, 'epoch'>): boolean
@@ -36,15 +41,17 @@ interface Discovery extends OtherNodes {
   onReport(report: DialReport): void
 }
 
-/** `found`: the `tokens` of an earlier discovery. */
+/** `found` and `foundIn`: the `tokens` and the `epoch` of an earlier discovery. */
 export function createOtherNodes(
   given: string,
   options: DialOptions,
   found: OtherNodes['tokens'] = new Map(),
+  foundIn = 0,
 ): Discovery {
   const tokens = new Map(found)
   /** For each address that was dialed: whether it has ever answered. */
   const hasAnswered = new Map<string, boolean>()
+  let chosen: readonly string[] = []
   let isDirect = false
   let lastStatus: NodeStatus | undefined
   let hasWarned = false
@@ -53,11 +60,15 @@ export function createOtherNodes(
   const othersIn = isCustom ? announced(given) : bySockets(given, () => isDirect)
   const usable = (): string[] => [...tokens.keys()].filter((one) => hasAnswered.get(one) !== false)
   const note = async (address: string): Promise<void> => {
-    const token =
-      options.token ?? (await readLoopbackToken(address, isCustom).catch(() => undefined))
-    if (token !== undefined) tokens.set(address, typeof token === 'string' ? token : '')
+    // The read may hang, and a node with a data folder comes back with its token.
+    for (const [, last] of knownLocalTokens([address]))
+      if (options.token === undefined && !tokens.has(address)) tokens.set(address, last)
+    const token = options.token ?? (await readLocalToken(address, isCustom).catch(() => undefined))
+    // A later view may have dropped the member meanwhile.
+    if (token !== undefined && chosen.includes(address))
+      tokens.set(address, typeof token === 'string' ? token : '')
   }
-  const keepOnly = (chosen: readonly string[]): void => {
+  const keepChosen = (): void => {
     for (const known of [tokens, hasAnswered])
       for (const address of known.keys()) if (!chosen.includes(address)) known.delete(address)
   }
@@ -70,6 +81,10 @@ export function createOtherNodes(
   }
   return {
     tokens,
+    epoch: () => lastStatus?.epoch ?? foundIn,
+    adopt(found) {
+      for (const [address, token] of found) tokens.set(address, token)
+    },
     noteLocks() {
       hasLocks = true
       warnIfAlone()
@@ -82,9 +97,11 @@ export function createOtherNodes(
       const kept = usable().filter((one) => others.includes(one))
       // Otherwise all programs of a large cluster would fail over to its first member.
       const candidates = others.length > OTHERS_MAX ? shuffled(others) : others
-      const chosen = [...new Set([...kept, ...candidates])].slice(0, OTHERS_MAX)
-      keepOnly(chosen)
-      await Promise.all(chosen.map(note))
+      chosen = [...new Set([...kept, ...candidates])].slice(0, OTHERS_MAX)
+      keepChosen()
+      // A node keeps its token until it joins again.
+      const isKnown = status.members.every(({ joined }) => joined <= foundIn)
+      await Promise.all(chosen.filter((one) => !(isKnown && tokens.has(one))).map(note))
       lastStatus = status
       if (!signal.aborted) warnIfAlone()
       if (!isCustom) await resolveAhead(tokens.keys())

@@ -14,6 +14,7 @@ import {
 } from '@holdfast/transport-ws/internal'
 import { afterEach, expect, test, vi } from 'vitest'
 import { createPortOpener, type DialOptions } from '../../src/connection/dial.ts'
+import { readLocalToken } from '../../src/connection/local-tokens.ts'
 
 const token = 'the-token-of-all-clients'
 const open: { close(): unknown }[] = []
@@ -279,4 +280,18 @@ test('an address that a node has named gets only the token that it had then', as
   await expect(dialing).rejects.toMatchObject({
     attempts: [{ code: 'refused', mayPass: true }, {}],
   })
+})
+
+test('a failover needs no token file, until the node refuses the last token', async () => {
+  const address = await door().listen()
+  const openPort = createPortOpener([address], { patienceMs: 0 })
+  const failOver = () => openPort(undefined, undefined, undefined, true)
+  const publish = (text) => publishLoopbackToken(Number(new URL(address).port), text)
+  open.push({ close: await publish('the-token-of-an-earlier-node') })
+  await readLocalToken(address, false)
+  const withdraw = await publish(token)
+  await expect(failOver()).rejects.toThrow('token')
+  await vi.waitFor(async () => (await failOver()).close('done'), 60_000)
+  await withdraw()
+  expect((await failOver()).close('done')).toBeUndefined()
 })

@@ -35,7 +35,7 @@ test('the call is in doubt when its session ends during a move', async () => {
   nodes.stalls = (_, { kind }) => kind === 'replay'
   nodes.breakOff(nodes.line(0))
   await until(() => nodes.stalled.some(([, { kind }]) => kind === 'replay'))
-  nodes.line(1).client.onEvents([{ kind: 'closed', reason: 'session-expired' }])
+  nodes.line(1).client.onEvents([{ kind: 'closed', reason: 'refused' }])
   await expect(asked).rejects.toMatchObject(inDoubt)
 })
 

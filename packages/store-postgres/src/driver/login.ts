@@ -23,13 +23,13 @@ export interface Link {
 export async function newLink(settings: Settings): Promise<Link> {
   const { pool, warn } = settings
   const Own = pool?.options.Client
-  const own = Own && construct(Own as typeof Client, settings)
+  const own = Own && (await construct(Own as typeof Client, settings))
   if (own !== undefined) return own
   if (Own !== undefined)
     warn('the Client of the pool is not that of pg, which Holdfast uses instead')
   settings.Client ??= (await import('pg').catch(() => undefined))?.default.Client
   settings.Client ??= await borrowClass(settings)
-  const link = construct(settings.Client as typeof Client, settings)
+  const link = await construct(settings.Client as typeof Client, settings)
   const advice = 'use pg 8.11 or later, without NODE_PG_FORCE_NATIVE'
   return link ?? refuse(`the driver ignores the option stream: ${advice}`)
 }
@@ -43,13 +43,16 @@ async function borrowClass({ pool }: Settings): Promise<object> {
 }
 
 /** Returns `undefined` for a class that accepts no socket, such as that of pg-native. */
-function construct(Class: typeof Client, { pool, config }: Settings): Link | undefined {
+async function construct(
+  Class: typeof Client,
+  { pool, config }: Settings,
+): Promise<Link | undefined> {
   let socket: Socket | undefined
   const stream = (given: object = {}): Socket => {
     socket = pool?.options.stream?.(given) ?? newSocket()
     return socket
   }
-  const options = { ...config(), stream }
+  const options = { ...(await config()), stream }
   try {
     const client = new Class(options).on('error', () => undefined)
     return socket && { client, socket }

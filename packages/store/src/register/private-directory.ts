@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Directory } from '@holdfast/membership/internal'
-import { readSmallFile } from '../internal.ts'
+import { readSmallFile } from '../files.ts'
 
 const GROUP_AND_OTHERS = 0o077
 

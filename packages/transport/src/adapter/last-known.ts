@@ -1,6 +1,6 @@
 /** A value that a dial needs, from a source that may be slow: a resolver, a file, or a function of the program. */
 import type { Millis } from '@holdfast/primitives'
-import { clearTimeout, setTimeout } from '../timers.ts'
+import { isLate } from './thread-pool.ts'
 
 /** A source that takes longer may be queued behind the program's work in libuv's pool, which has no time limit. */
 const PROMPT_MS: Millis = 50
@@ -9,7 +9,7 @@ const PROMPT_MS: Millis = 50
 export class LastKnown<Value> {
   value: Value | undefined
   /** Set while a read is under way. It resolves when that ends or is late, so a late read delays no further call. */
-  #prompt: Promise<void> | undefined
+  #prompt: Promise<unknown> | undefined
 
   /** Returns what a prompt read gives, or else the last value. A late answer serves the next call. Without a value it waits, and may reject. */
   async get(read: () => Promise<Value>): Promise<Value> {
@@ -26,15 +26,10 @@ export class LastKnown<Value> {
     return this.value
   }
 
-  #readPromptly(read: () => Promise<Value>): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, PROMPT_MS)
-      const end = (): void => {
-        clearTimeout(timer)
-        this.#prompt = undefined
-        resolve()
-      }
-      this.renew(read).then(end, end)
+  #readPromptly(read: () => Promise<Value>): Promise<unknown> {
+    const reading = this.renew(read).finally(() => {
+      this.#prompt = undefined
     })
+    return isLate(reading, PROMPT_MS)
   }
 }

@@ -1,14 +1,13 @@
 /**
- * The numeric addresses of host names. `dns.lookup` waits in libuv's pool, which the program may have filled, so a dial
- * falls back on the last answer. Sockets still get the name, and so TLS verifies it.
+ * The numeric addresses of host names. `dns.lookup` waits in libuv's pool, which the program may have filled. A dial then
+ * resolves the name without the pool, or falls back on the last answer. Sockets still get the name, and so TLS verifies it.
  */
+import type { Millis } from '@holdfast/primitives'
 import { LastKnown } from '../adapter/last-known.ts'
+import { isPoolFull } from '../adapter/thread-pool.ts'
+import { type LookupAddress, resolveWithoutPool } from './resolve-without-pool.ts'
 
 // As in Node.js, whose types a user may not have installed.
-interface LookupAddress {
-  address: string
-  family: number
-}
 type LookupFunction = (
   host: string,
   options: { readonly all?: boolean | undefined },
@@ -31,20 +30,37 @@ function entryOf(host: string): LastKnown<readonly LookupAddress[]> {
   return entry
 }
 
-function recordsOf(host: string): Promise<readonly LookupAddress[]> {
+/** Half of what a dial waits for a new answer. */
+const POOL_MS: Millis = 25
+/** The lookups that are under way. Dials share them, because a full pool would only collect more. */
+const lookups = new Map<string, Promise<readonly LookupAddress[]>>()
+
+function lookUp(host: string): Promise<readonly LookupAddress[]> {
   const dns = process.getBuiltinModule('node:dns')
-  const entry = entryOf(host)
   // As `net.connect` asks.
   const hints = process.platform === 'win32' ? 0 : dns.ADDRCONFIG
-  const read = (): Promise<readonly LookupAddress[]> =>
-    new Promise((resolve, reject) =>
-      dns.lookup(host, { hints, all: true }, (error, found) => {
-        // The addresses of a deleted name may pass to another machine. Other errors mean an outage of the resolver.
-        if (error?.code === 'ENOTFOUND') entry.value = undefined
-        return error ? reject(error) : resolve(found)
-      }),
-    )
-  return entry.get(read)
+  const lookup = new Promise<readonly LookupAddress[]>((resolve, reject) =>
+    dns.lookup(host, { hints, all: true }, (error, found) => {
+      // The addresses of a deleted name may pass to another machine. Other errors mean an outage of the resolver.
+      if (!error || error.code === 'ENOTFOUND') entryOf(host).value = error ? undefined : found
+      return error ? reject(error) : resolve(found)
+    }),
+  ).finally(() => lookups.delete(host))
+  lookups.set(host, lookup)
+  return lookup
+}
+
+function recordsOf(host: string): Promise<readonly LookupAddress[]> {
+  const entry = entryOf(host)
+  return entry.get(() => {
+    const usual = lookups.get(host) ?? lookUp(host)
+    const aside = async (): Promise<readonly LookupAddress[]> => {
+      if (!(await isPoolFull(POOL_MS)) || !lookups.has(host)) return await usual
+      // The last answer ends this read, so that the next dial asks again.
+      return (await resolveWithoutPool(host)) ?? entry.value ?? (await usual)
+    }
+    return Promise.race([usual, aside()])
+  })
 }
 
 /** Returns a `lookup` for a socket. `order` may rearrange the records. */

@@ -13,14 +13,15 @@ import {
   type SessionPort,
   type SessionPortEvents,
 } from '@holdfast/session/internal'
-import { adoptHosts, knownHosts } from '@holdfast/transport/internal'
+import { adoptHosts, isLate, knownHosts } from '@holdfast/transport/internal'
 import { loadTransport } from '@holdfast/transport/internal/sockets'
-import { delay, timeOfDay } from '@holdfast/transport/timers'
+import { timeOfDay } from '@holdfast/transport/timers'
 import { createGuardedClock } from '../../base/guarded-clock.ts'
 import { withClusterCheck } from '../cluster-id.ts'
 import { createPortOpener, type DialOptions, dialOnce, withReports } from '../dial.ts'
 import { type DialNext, Driver, type DriverOptions, FIRST } from '../driver.ts'
 import { adoptCa } from '../fresh-ca.ts'
+import { adoptLocalTokens } from '../local-tokens.ts'
 import { createOtherNodes, type OtherNodes } from '../node-discovery.ts'
 import { ThreadMemory } from './session-memory.ts'
 import {
@@ -61,6 +62,7 @@ export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
     nodes: Nodes,
   ): KeepaliveDriver | undefined {
     adoptHosts(nodes.hosts)
+    adoptLocalTokens(nodes.localTokens)
     adoptCa(nodes.dialing.tls ?? {})
     return KeepaliveDriver.#start(watched, published, dialsOf(nodes, published.state.opened.node))
   }
@@ -158,11 +160,16 @@ export class KeepaliveDriver extends Driver<KeepaliveInput, KeepaliveOutput> {
     const { others } = this.#parts
     if (others === undefined) return
     const learning = others.learn(status, this.#ending.signal, false)
-    // One name that hangs must not keep the others from the program.
-    await Promise.race([learning, delay(RESOLVE_MS)])
-    // Otherwise the program runs, and has asked by itself.
-    if (this.#ending.signal.aborted) return
-    this.#post({ kind: 'members', status, hosts: knownHosts(others.tokens.keys()) })
+    const tell = (): void => {
+      // Otherwise the program runs, and has asked by itself.
+      if (this.#ending.signal.aborted) return
+      const { tokens } = others
+      this.#post({ kind: 'members', status, tokens, hosts: knownHosts(tokens.keys()) })
+    }
+    // One name or token that hangs must not keep the others from the program.
+    if (await isLate(learning, RESOLVE_MS)) tell()
+    await learning
+    tell()
   }
 
   #post(message: LeaseUpdate | FoundMembers): void {
@@ -194,9 +201,12 @@ interface Dials {
 
 type DialOwn = (signal: AbortSignal) => Promise<SessionPort>
 
-function dialsOf({ address, clusterId, given, follows, dialing }: Nodes, node: string): Dials {
+function dialsOf({ address, clusterId, given, foundIn, dialing }: Nodes, node: string): Dials {
   const options = dialing as DialOptions
-  const others = follows ? createOtherNodes(given[0] ?? '', options, dialing.tokens) : undefined
+  const others =
+    foundIn === undefined
+      ? undefined
+      : createOtherNodes(given[0] ?? '', options, dialing.tokens, foundIn)
   const once = others ? withReports(dialOnce, others.onReport) : dialOnce
   const openPort = createPortOpener(given, { ...options, patienceMs: 0 }, once)
   // A blocked program cannot stop its work, so its locks stay in their cluster. It judges when it runs again.
@@ -205,7 +215,7 @@ function dialsOf({ address, clusterId, given, follows, dialing }: Nodes, node: s
   return {
     others,
     port: new SidePort(
-      async (signal) => (await once([address], dialing, signal)).port,
+      async (signal) => (await once([address], { ...dialing, isUrgent: true }, signal)).port,
       address,
       node,
     ),

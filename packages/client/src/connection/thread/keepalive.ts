@@ -12,6 +12,7 @@ import { resolveAhead } from '@holdfast/transport-ws/internal'
 import { type Dial, type Dialing, dialOnce } from '../dial.ts'
 import { withFreshCa, withLastCa } from '../fresh-ca.ts'
 import type { Keepalive, KeepaliveLink } from '../keepalive-contract.ts'
+import { knownLocalTokens } from '../local-tokens.ts'
 import type { OtherNodes } from '../node-discovery.ts'
 import type { PortWithToken } from '../token-reporting.ts'
 import { lastTurn } from './last-turn.ts'
@@ -122,8 +123,9 @@ Move long synchronous work to a worker, or limit it with mayBlockMs.`
         return port1
       },
       nodesOf: (connection) => this.#nodesOf(portOf(connection)),
-      onMembers({ status, hosts }) {
+      onMembers({ status, tokens, hosts }) {
         adoptHosts(hosts)
+        others?.adopt(tokens)
         void others?.learn(status, AbortSignal.abort(), false)
       },
     })
@@ -145,8 +147,11 @@ Move long synchronous work to a worker, or limit it with mayBlockMs.`
       token: port.newestToken?.() ?? port.dialing.token,
       tls: tls && withLastCa(tls),
     })
-    const follows = others !== undefined
-    return { address, clusterId, given, follows, dialing, hosts: knownHosts(urls) }
+    const [hosts, localTokens] = [
+      knownHosts(urls),
+      knownLocalTokens([address, ...given, ...tokens.keys()]),
+    ]
+    return { address, clusterId, given, foundIn: others?.epoch(), dialing, hosts, localTokens }
   }
 
   #refresh(urls: readonly string[], tls: Dialing['tls']): void {

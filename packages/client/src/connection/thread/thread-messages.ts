@@ -6,6 +6,7 @@ import type { ClientLimits, LeaseNews, NodeStatus, RouteState } from '@holdfast/
 import type { TransportModule } from '@holdfast/transport'
 import type { HostRecords } from '@holdfast/transport/internal'
 import type { Dialing } from '../dial.ts'
+import type { LocalTokens } from '../local-tokens.ts'
 
 /** What a request needs of a `MessagePort`. A user may not have the types of Node.js. */
 interface ThreadPort {
@@ -46,10 +47,11 @@ export interface Nodes {
   /** The cluster of the session; `undefined` until a node has named it. */
   readonly clusterId: string | undefined
   readonly given: readonly string[]
-  /** True if the thread may use discovered addresses. */
-  readonly follows: boolean
+  /** The epoch in which the program has discovered addresses. `undefined` if the thread may use none. */
+  readonly foundIn: number | undefined
   readonly dialing: Dialing
   readonly hosts: HostRecords
+  readonly localTokens: LocalTokens
 }
 
 /** Asks the thread to load a transport's module, and then to close `port`. */
@@ -62,6 +64,7 @@ export interface LoadRequest {
 export interface FoundMembers {
   readonly kind: 'members'
   readonly status: NodeStatus
+  readonly tokens: Dialing['tokens']
   readonly hosts: HostRecords
 }
 

@@ -116,11 +116,19 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'lease-expires-unread',
+    seed: 4,
     file: 'packages/session/src/failover/failover.ts',
     find: 'this.#shared?.catchUp(this.conn, now)',
     replace: '',
+    also: [
+      {
+        file: 'packages/client/src/session/session-driver.ts',
+        find: 'of this.#link.readNews(now))',
+        replace: 'of [])',
+      },
+    ],
     note: 'C9: after a block, a session checks its lease before it has read the renewals of its keepalive thread',
-    schedule: 'rolling-restarts',
+    schedule: 'blocks-in-restarts',
   },
   {
     name: 'old-news-of-the-thread',
@@ -128,7 +136,7 @@ const bugs: readonly Bug[] = [
     find: 'now - (sharedNow() - update.at)',
     replace: 'now',
     note: 'C9: a program that has blocked counts the promises to its thread from the moment at which it reads them',
-    schedule: 'operator-revokes',
+    schedule: 'links-break',
   },
   {
     name: 'orphans-not-saved',

@@ -105,7 +105,7 @@ const ofLinks: readonly Bug[] = [
   },
   {
     name: 'link-overtakes-conversion',
-    seed: 2,
+    seed: 38,
     file: order,
     find: 'if (converter === sender)',
     replace: 'if (true)',

@@ -28,7 +28,7 @@ const bugs: readonly Bug[] = [
   },
   {
     name: 'lock-withheld-in-silence',
-    seed: 8,
+    seed: 7,
     file: lost,
     find: 'this.#session.withhold(locks, forbidden)',
     replace: '',

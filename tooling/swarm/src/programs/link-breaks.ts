@@ -23,6 +23,7 @@ const MOMENT_MS: Millis = 300
 const TUNNEL_MS: Millis = 8_000
 
 interface Scene extends JobContext {
+  readonly world: World
   readonly home: Socket
   /** A link with locks. */
   readonly link: Socket
@@ -78,11 +79,19 @@ const SCENES: readonly ((scene: Scene) => Promise<void>)[] = [
     scene.home.cut(0)
     return pause(scene, 1.5 * scene.checker.promiseMs)
   }),
-  // The extension expires, too (C7).
-  async (scene) => {
-    const { process, checker, atHome, onLinks } = scene
-    await pause(scene, 4 * checker.promiseMs)
-    if ([...atHome, ...onLinks].every(({ signal }) => signal.aborted)) return
+  // The keepalive thread renews for a while, and is then paused until the extension has expired, too (C7, C9).
+  async ({ process, checker, world, atHome, onLinks }) => {
+    const locks = [...atHome, ...onLinks]
+    const [renewsMs, forMs] = [2 * checker.promiseMs, 6 * checker.promiseMs]
+    checker.noteStall(process, 'pause', forMs)
+    process.stall(forMs, true)
+    world.simulation.after(renewsMs, () => process.thread.stall(forMs - renewsMs, true))
+    world.simulation.after(forMs - 1, () => {
+      if (process.run(() => locks.some(({ held }) => held)))
+        throw new Violation('script', `${process.program} relies on an expired renewal`)
+    })
+    await delay(forMs + MOMENT_MS)
+    if (locks.every(({ signal }) => signal.aborted)) return
     throw new Violation('script', `${process.program} has not lost all locks with its session`)
   },
 ]
@@ -115,7 +124,14 @@ async function setScene(context: JobContext, world: World, sockets: Sockets): Pr
   if (home === undefined || link === undefined)
     throw new Violation('script', `${process.program} has no lock on a link`)
   const atHome = locksAt(home)
-  return { ...context, home, link, atHome, onLinks: locks.filter((one) => !atHome.includes(one)) }
+  return {
+    ...context,
+    world,
+    home,
+    link,
+    atHome,
+    onLinks: locks.filter((one) => !atHome.includes(one)),
+  }
 }
 
 export function createLinkBreakers(

@@ -11,9 +11,9 @@ import { REPOSITORY } from './checkout.ts'
 const token = 'a-token-for-the-clients'
 const CLOCK = `--import=${import.meta.resolve('./clock.ts')}`
 
-/** Dozens of processes that load their sources at once would starve the running nodes beyond their leases. */
+/** Many processes that load their sources or work at once would starve the running nodes beyond their leases. */
 const lanes: Promise<unknown>[] = Array.from({ length: availableParallelism() }, async () => 0)
-function inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
+export function inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
   const result = lanes.shift().then(work)
   lanes.push(result.catch(() => undefined))
   return result

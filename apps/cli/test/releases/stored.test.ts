@@ -15,7 +15,7 @@ import getPort from 'get-port'
 import { afterAll, test, vi } from 'vitest'
 import { checkOut, LAST_RELEASE, REPOSITORY } from './checkout.ts'
 import { readLeft } from './left.ts'
-import { Scope } from './scope.ts'
+import { inTurn, Scope } from './scope.ts'
 import { recordIn, STORES } from './stores.ts'
 import { writeFixtures } from './write-fixtures.ts'
 
@@ -71,7 +71,7 @@ for (const { kind, programs, start } of STORES) {
     // A second node shows that the stored keys are accepted. One case of each store suffices for that.
     const isAlone = place.url !== undefined && !(hasKeys && name.endsWith(`${kind}-killed`))
     const nodes = await scope.startNodes(isAlone ? place.nodes.slice(0, 1) : place.nodes)
-    const found = await scope.start(FIND_LOCKS, [folder, nodes.at(-1).address]).ended
+    const found = await inTurn(() => scope.start(FIND_LOCKS, [folder, nodes.at(-1).address]).ended)
     expect(found.code, found.stderr).toBe(0)
     expect(JSON.parse(found.stdout), found.stdout).toEqual([])
     if (kind === 'single')

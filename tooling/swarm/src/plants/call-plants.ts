@@ -126,7 +126,7 @@ export const callPlants: readonly Bug[] = [
   },
   {
     name: 'unlock-leaves-no-orphan',
-    seed: 3,
+    seed: 7,
     file: 'packages/lock-engine/src/holder/session-calls.ts',
     find: 'else if (unlock.orphan === true) {',
     replace: 'else if (unlock.orphan === true && lock.granted === undefined) {',

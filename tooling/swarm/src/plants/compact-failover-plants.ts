@@ -45,7 +45,7 @@ export const compactFailoverPlants: readonly Bug[] = [
   },
   {
     name: 'rebuilt-name-opens-early',
-    seed: 3,
+    seed: 28,
     file: 'packages/lock-engine/src/compact/compact-locks.ts',
     find: '!this.#tables.hasOpened(common.takenOver)',
     replace: 'false',

@@ -55,7 +55,7 @@ export const failoverPlants: readonly Bug[] = [
   },
   {
     name: 'side-renews-the-ended',
-    seed: 3,
+    seed: 14,
     file: pings,
     find: 'lifetimes.grantLease(renewed.session, now) : 0',
     replace: 'lifetimes.grantLease(renewed.session, now) : this.#context.authorityMs(now)',

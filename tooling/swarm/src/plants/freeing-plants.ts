@@ -107,6 +107,7 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'sweep-leaves-the-value-valid',
+    seed: 2,
     file: 'packages/lock-engine/src/reclaim/sweep.ts',
     find: 'if (canWriteValue(granted))',
     replace: 'if (false)',
@@ -165,7 +166,6 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'waiters-of-lost-node-dropped',
-    seed: 3,
     file: 'packages/lock-engine/src/takeover/retained-locks.ts',
     find: "copy.route !== undefined && copy.placed && copy.queue !== 'granted'",
     replace: 'false',
@@ -207,7 +207,7 @@ export const freeingPlants: readonly Bug[] = [
   },
   {
     name: 'node-leaves-with-routes',
-    seed: 2,
+    seed: 11,
     file: 'apps/node/src/machine/shutdown/graceful-shutdown.ts',
     find: 'times.isHandedOver && (this.#isQuiet || this.#hasOnlyExtensions(now))',
     replace: 'times.isHandedOver',

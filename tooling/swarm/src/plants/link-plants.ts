@@ -91,6 +91,7 @@ const ofLinks: readonly Bug[] = [
   },
   {
     name: 'link-overtakes',
+    seed: 38,
     file: order,
     find: 'sender.isShared = true',
     replace: '',
@@ -98,6 +99,7 @@ const ofLinks: readonly Bug[] = [
   },
   {
     name: 'first-link-overtakes',
+    seed: 4,
     file: links,
     find: 'ledger.calls.each()',
     replace: '[]',

@@ -72,24 +72,28 @@ export async function readLoopbackToken(
 ): Promise<string | undefined> {
   const port = isOfCustomTransport ? address : (socketPathOf(address) ?? loopbackPort(address))
   if (port === undefined) return undefined
-  const listed = listFolders()
-  if ((await isLate(listed, LATE_MS.folders)) && !(await isPoolFull(LATE_MS.pool))) await listed
+  const opened = openFolders()
+  if ((await isLate(opened, LATE_MS.folders)) && !(await isPoolFull(LATE_MS.pool))) await opened
   return readNewest(tokenFile(port))?.text
 }
 
 const LATE_MS = { folders: 50, pool: 250 }
-let listing: Promise<void> | undefined
+let opening: Promise<void> | undefined
 
 /**
  * Resolves when the folders have answered, so that no synchronous read stops this thread on a hung file system. All
  * callers share one call at a time, or they would fill the pool themselves.
  */
-function listFolders(): Promise<void> {
-  listing ??= (async () => {
-    for (const folder of tokenFolders()) await readdir(folder).catch(() => undefined)
-    listing = undefined
+function openFolders(): Promise<void> {
+  opening ??= (async () => {
+    // Unlike `stat` this passes the caches. Unlike `readdir` it takes no arena of `malloc`, for which `ulimit -v` may lack room.
+    for (const folder of tokenFolders())
+      await open(folder, constants.O_DIRECTORY)
+        .then((handle) => handle.close())
+        .catch(() => undefined)
+    opening = undefined
   })()
-  return listing
+  return opening
 }
 
 /** `mark`: the listener has saved sessions. `alive`: it runs, and may have others. */

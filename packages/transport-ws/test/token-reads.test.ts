@@ -1,6 +1,6 @@
 /** Neither a hung file system nor a full pool may stop the thread that reads a token. */
 import { lstatSync } from 'node:fs'
-import { readdir } from 'node:fs/promises'
+import { open } from 'node:fs/promises'
 import { isPoolFull } from '@holdfast/transport/internal'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { publishLoopbackToken, readLoopbackToken } from '../src/loopback-token.ts'
@@ -18,7 +18,7 @@ async function hangNextRead(isFull: boolean) {
   onTestFinished(hang.resolve)
   vi.clearAllMocks()
   vi.mocked(isPoolFull).mockResolvedValue(isFull)
-  vi.mocked(readdir).mockReturnValueOnce(hang.promise)
+  vi.mocked(open).mockReturnValueOnce(hang.promise)
   return hang.resolve
 }
 
@@ -26,7 +26,7 @@ test('a hung file system takes one thread of the pool, and gets no synchronous c
   const end = await hangNextRead(false)
   const reads = [path, `${path}2`].map((one) => readLoopbackToken(`unix:${one}`))
   await expect.poll(() => isPoolFull).toHaveBeenCalledTimes(2)
-  expect(readdir).toHaveBeenCalledOnce()
+  expect(open).toHaveBeenCalledOnce()
   expect(lstatSync).not.toHaveBeenCalled()
   end()
   expect(await Promise.all(reads)).toEqual(['secret', undefined])

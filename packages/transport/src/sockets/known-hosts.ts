@@ -4,7 +4,7 @@
  */
 import type { Millis } from '@holdfast/primitives'
 import { LastKnown } from '../adapter/last-known.ts'
-import { isPoolFull } from '../adapter/thread-pool.ts'
+import { isLate, isPoolFull } from '../adapter/thread-pool.ts'
 import { type LookupAddress, resolveWithoutPool } from './resolve-without-pool.ts'
 
 // As in Node.js, whose types a user may not have installed.
@@ -30,8 +30,8 @@ function entryOf(host: string): LastKnown<readonly LookupAddress[]> {
   return entry
 }
 
-/** Half of what a dial waits for a new answer. */
-const POOL_MS: Millis = 25
+/** Two of these leave time for a query, within what a dial waits for a new answer. */
+const LATE_MS: Millis = 15
 /** The lookups that are under way. Dials share them, because a full pool would only collect more. */
 const lookups = new Map<string, Promise<readonly LookupAddress[]>>()
 
@@ -55,7 +55,8 @@ function recordsOf(host: string): Promise<readonly LookupAddress[]> {
   return entry.get(() => {
     const usual = lookups.get(host) ?? lookUp(host)
     const aside = async (): Promise<readonly LookupAddress[]> => {
-      if (!(await isPoolFull(POOL_MS)) || !lookups.has(host)) return await usual
+      const isStuck = (await isLate(usual, LATE_MS)) && (await isPoolFull(LATE_MS))
+      if (!isStuck || !lookups.has(host)) return await usual
       // The last answer ends this read, so that the next dial asks again.
       return (await resolveWithoutPool(host)) ?? entry.value ?? (await usual)
     }

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs'
 
 const MIB = 2 ** 20
-/** What a thread reserves beside its code: 320 MiB for V8's tables, its stack and an arena of `malloc`, and a margin. */
-const THREAD_MIB = 352
+/** What a thread reserves beside its code: 318 MiB for V8's tables, 64 MiB for an arena of `malloc`, its stack, and a margin. */
+const THREAD_MIB = 400
 
 /** Returns the limit for a thread's compiled code, for which V8 would reserve 512 MiB. Throws if the thread does not fit. */
 export function roomForThread(codeRangeSizeMb: number): { readonly codeRangeSizeMb: number } {

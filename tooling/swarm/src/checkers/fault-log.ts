@@ -104,7 +104,9 @@ export class FaultLog {
 
   /** True when an operator has revoked something that may have been the program's, shortly before `since` or later. */
   hadRevocation(program: string, since: Instant): boolean {
-    const from = since - this.#setup.reachMs
+    // A program that blocks learns of it only afterwards.
+    const blockedAt = this.#blocks(program, since).map(({ from }) => from)
+    const from = Math.min(since, ...blockedAt) - this.#setup.reachMs
     return this.#entries.some(
       (one) =>
         one.kind === 'revocation' && (one.program ?? program) === program && from <= one.until,

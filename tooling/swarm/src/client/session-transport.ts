@@ -193,7 +193,10 @@ export class SessionTransport {
     if (this.delaysPings && isOfProgram && call.kind === 'ping') process.whenRunning(write)
     else write()
     if (call.kind !== 'confirm' || this.isClosing) return
-    this.failovers.onConfirm(connection, call, process.now())
+    // The program does not learn that its thread has failed over without locks. It gets none before its own `confirm`.
+    const leavesLease = !isOfProgram && call.entries === undefined
+    const named = leavesLease ? { ...call, leaseMs: Infinity } : call
+    this.failovers.onConfirm(connection, named, process.now())
     // A careless client may close its previous connection, whether or not that node knows of the
     // failover.
     if (random.chance(1, 2)) this.#hangUp(this.#route)

@@ -98,6 +98,13 @@ describe('session machine', () => {
       expect(outcomeIn(outputs)).toBe('unlocked')
     })
 
+    test('succeeds also if the connection has ended meanwhile', () => {
+      const { session, unlock } = holding()
+      session.put(unlock)
+      session.heard({ kind: 'ended', end: { reason: 'connection-lost' } })
+      expect(outcomeIn(session.tick(60_000))).toBe('unlocked')
+    })
+
     test('fails if it had a value to write', () => {
       const { session, unlock } = holding()
       session.put({ ...unlock, value: Uint8Array.of(1) })

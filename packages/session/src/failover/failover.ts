@@ -252,6 +252,11 @@ export class FailoverManager implements CallSink, LinksContext {
     return this.isServing && this.conn.unread < this.conn.window
   }
 
+  /** As of the last input. */
+  get hasExpired(): boolean {
+    return this.#now >= this.conn.lease.until
+  }
+
   get canFailOver(): boolean {
     return this.conn.attached !== undefined
   }

@@ -443,10 +443,12 @@ export class RoutedSession {
     this.#parked = []
     this.failover.halt()
     this.ledger.mirror = undefined
-    // The keepalive thread renews nothing for a plain unlock, so a stall after one costs the lease. Invariant: such an
-    // unlock succeeds only if it was called under the lease, so that all work under its lock was protected.
+    // The keepalive thread renews nothing for a plain unlock, so a stall after one costs the lease, whatever
+    // else has failed meanwhile. Invariant: such an unlock succeeds only if it was called under the lease, so that all
+    // work under its lock was protected.
     const wereUnlocksInTime = this.#lastUnlockAt < this.failover.conn.lease.until
-    this.ledger.endAll(end, end.reason === 'stalled' && wereUnlocksInTime)
+    const hasExpired = end.reason === 'stalled' || this.failover.hasExpired
+    this.ledger.endAll(end, hasExpired && end.reason !== 'revoked' && wereUnlocksInTime)
     // The nodes free the locks on `close`, so it must follow the reports of their loss.
     const send = (): void => this.failover.end({ close: this.options.first !== ONLY, isLoss })
     this.#releases.clear()

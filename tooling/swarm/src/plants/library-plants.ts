@@ -12,7 +12,7 @@ const bugs: readonly Bug[] = [
     name: 'stall-fails-unlock',
     seed: 920000158,
     file: 'packages/session/src/machine/session-machine.ts',
-    find: "end.reason === 'stalled' && wereUnlocksInTime",
+    find: "hasExpired && end.reason !== 'revoked' && wereUnlocksInTime",
     replace: 'false',
     note: 'an unlock rejects, although it has worked, if the program blocks for longer than a lease after it',
     schedule: 'blocks-in-restarts',

@@ -29,6 +29,11 @@ function exitOnLoss({ signal }: Lock): void {
   })
 }
 
+/** `close` does not end a session under such a lock, and the next event would wait for that session. */
+function keepUntilStop(lock: Lock): void {
+  lock.signal.addEventListener('abort', () => lock.release())
+}
+
 function hold(name: string, blockMs = '0'): Promise<void> {
   return space.request(name, async (lock) => {
     exitOnLoss(lock)
@@ -49,15 +54,16 @@ function beBusy(name: string, nodeCount: string): void {
     exitOnLoss(lock)
     const [node] = lock.handle.session.split('/')
     if (nodes.has(node)) return delay(20).then(() => lock.unlock())
+    keepUntilStop(lock)
     if (nodes.add(node).size === Number(nodeCount)) await hold(name)
   }
   setInterval(() => work().catch((error) => console.error(String(error))), 10)
 }
 
 async function wait(name: string): Promise<void> {
-  const isFree = (await space.tryAcquire(name)) !== undefined
+  const free = await space.tryAcquire(name)
   say('waits', name)
-  if (!isFree) await space.acquire(name)
+  keepUntilStop(free ?? (await space.acquire(name)))
   say('granted', name)
 }
 

@@ -4,11 +4,12 @@
 #define needsConsent(r) (r == LINK && consentFirst && !hasConsent)
 #define withholdsConsent(n, r) (r == LINK && homeConsents && has(present & ~ended & node[n].own, linkOf))
 
-#define mayLose has((losesWhileWithholding -> resumed : serving) & ~lost, linkOf)
+#define mayLose has((losesWhileWithholding -> resumed : serving), linkOf)
 
 /* Z5. The home checks its record in each view, and when it writes it. */
 inline checkHost() {
-  add(lost, (homeWaits && isRecorded && !has(ofMembers, LINK) && mayLose) << linkOf)
+  add(hostLost, (homeWaits && isRecorded && !has(ofMembers, LINK) && mayLose) << linkOf);
+  add(lost, hostLost)
 }
 
 #define mayOpenLink(n) (opensLink && linkPhase == UNUSED && !isTaken && !hasLost && has(resumed, programRoute) && \
@@ -55,7 +56,7 @@ inline linkStep() {
       add(ended, only(LINK))
     }
   :: d_step {
-      pollTellsHome && isPolling(LINK) && hears(route[linkOf].at, LINK) && isLive(linkOf) && mayLose ->
+      pollTellsHome && isPolling(LINK) && hears(route[linkOf].at, LINK) && isLive(linkOf) && mayLose && !has(lost, linkOf) ->
       printf("the link's round reaches the home, which sends route-lost\n");
       add(lost, only(linkOf))
     }

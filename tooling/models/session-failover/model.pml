@@ -57,6 +57,7 @@ inline normalizeNodes() {
   keep(serving, present);
   keep(withholding, present);
   keep(lost, resumed);
+  keep(hostLost, resumed);
   keep(ended, present);
   keep(behind, present);
   keep(awaited, unfinished);

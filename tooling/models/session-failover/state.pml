@@ -62,7 +62,8 @@ byte failingOver;    /* Its failover round is open. */
 byte replaying;
 byte withholding;    /* Reclaimed and resumed, but its node waits for a `give-up`. */
 byte serving;
-byte lost;           /* It has lost its link. */
+byte lost;           /* Its link has ended. */
+byte hostLost;       /* Its link's node has left the view. */
 byte ended;          /* Expired or replaced, so its node polls. */
 byte announced;      /* Its node has a registration, of which members may know. */
 byte registered;     /* That registration is complete. */
@@ -105,7 +106,7 @@ hidden byte i, j, some, twoHolders, needlessWait;
 #define numberOf(r) (r == LINK -> linkOf : r)
 #define lowerThan(number) (below(number) | ((linkOf < number) << LINK))
 #define higherThan(number) (base(~below(number + 1)) | ((linkOf > number) << LINK))
-#define unfinished (present & (~serving | lost))
+#define unfinished (present & (~serving | hostLost))
 #define resumed (serving | withholding)
 #define isLive(r) has(present & ~ended, r)
 #define candidates (programCandidate | threadCandidate)

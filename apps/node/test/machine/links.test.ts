@@ -160,6 +160,16 @@ describe('Z4', () => {
     expect(cluster.runUntil(isGivenOn)).toBeLessThan(50)
   })
 
+  test('a dead program with a link delays no recovery, and its lock stays meanwhile', () => {
+    const { cluster, home, link } = held()
+    cluster.crash('n3')
+    home.renew(10_000, () => cluster.at('n1', 'installed', 2) !== undefined)
+    for (const connection of [home, link]) connection.cut()
+    cluster.runUntil(() => cluster.at('n1', 'recovered', 2) !== undefined)
+    expect(cluster.now).toBeLessThan(home.trustedUntil)
+    expect(cluster.machine('n2').engine.locks(10)).toMatchObject([{ granted: 'EX' }])
+  })
+
   test('the end of a link that has had no call costs no failover', () => {
     const { home, link } = linked()
     link.cut()

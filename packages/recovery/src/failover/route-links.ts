@@ -58,8 +58,13 @@ export class RouteLinks {
     return this.#endOrphanedLinks([...this.links], now)
   }
 
+  /** Also before the route serves: a client resumes, and may open links, while its `give-up` is still due. */
   #checkHosts(route: Route, now: Instant): void {
-    if (route.links.some((host) => !this.isMember(host))) this.#lose(route, now) // Z5
+    if (route.hasLostHost || route.phase === 'replaced') return
+    if (route.links.every((host) => this.isMember(host))) return // Z5
+    route.hasLostHost = true
+    this.#onUnfinished(route, now)
+    this.#lose(route, now)
   }
 
   /** Their polls wait until the grace has elapsed, and so for the leases that the home has granted. */
@@ -75,12 +80,11 @@ export class RouteLinks {
     else this.#node.endLink(route.session, now)
   }
 
-  /** Also before the route serves: a client resumes, and may open links, while its `give-up` is still due. */
+  /** A member still reports the locks of a link that has ended, so this alone delays no recovery. */
   #lose(route: Route, now: Instant): void {
     if (route.isLost || route.phase === 'replaced') return
     route.isLost = true
     route.activeAt = now
-    this.#onUnfinished(route, now)
     this.#node.onRouteLost(route.session)
   }
 

@@ -17,8 +17,10 @@ export interface Route {
   links: readonly Incarnation[]
   /** The number of the ping that has listed them. */
   linksPing: number
-  /** True once a link is lost. The route is then unfinished again, and only a failover ends that. */
+  /** True once a link has ended. The session must then fail over. */
   isLost: boolean
+  /** True once a link's node has left the view. Nobody reports that link's locks, so the route is unfinished again (Z5). */
+  hasLostHost: boolean
   /** Set from a `confirm` until this route's lease lasts as long as the one that the client has kept. */
   awaitedLease?: { readonly until: Instant; readonly onEnd: () => void } | undefined
   /**
@@ -67,8 +69,8 @@ export interface Extension {
  * True while the route's locks may be unknown to their masters, or have no holder node to report them in
  * recovery.
  */
-export function isUnfinished({ phase, isLost }: Route): boolean {
-  return phase === 'serving' ? isLost : phase !== 'forgotten'
+export function isUnfinished({ phase, hasLostHost }: Route): boolean {
+  return phase === 'serving' ? hasLostHost : phase !== 'forgotten'
 }
 
 export class RouteTable {
@@ -98,6 +100,7 @@ export class RouteTable {
       links: [],
       linksPing: 0,
       isLost: false,
+      hasLostHost: false,
       activeAt: now,
       entriesLeft: 0,
       progress: 0,

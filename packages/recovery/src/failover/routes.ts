@@ -110,7 +110,7 @@ export class Routes {
   onServing(route: Route): void {
     route.phase = 'serving'
     route.progress = 0
-    if (!route.isLost) this.#onFinished(route) // Z5
+    if (!route.hasLostHost) this.#onFinished(route) // Z5
   }
 
   /** The client has delivered further entries. The nodes of its earlier routes time the failover, too. */

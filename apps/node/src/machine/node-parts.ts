@@ -2,7 +2,7 @@
 import type { LockEngine } from '@holdfast/lock-engine'
 import { defaultLimits } from '@holdfast/lock-engine'
 import { createMembership, type Membership } from '@holdfast/membership'
-import { NO_EXTENSIONS } from '@holdfast/membership/internal'
+import { allowsLinks, NO_EXTENSIONS } from '@holdfast/membership/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
 import { ExtensionNote, Routes } from '@holdfast/recovery/internal'
 import type { LinkTarget, NodeStatus } from '@holdfast/session/internal'
@@ -120,6 +120,7 @@ export class NodeParts {
     const { view } = this.membership
     const isFit =
       engineLimits?.locksPerSessionMax === undefined &&
+      allowsLinks(view) &&
       this.sessionManager.hasRoomForLinks &&
       this.routes.barrier.hasOpened
     const incarnations = new Map(view?.members.map(({ id, incarnation }) => [id, incarnation]))

@@ -77,7 +77,7 @@ test('the metrics show waiters, conversions, losses and the traffic with a witne
     `session_stall_seconds ${above0}`,
     `transport_bytes_total{dir="in"} ${above0}`,
     `transport_rtt_seconds{peer="n2"} ${above0}`,
-    'build_info{version="\\d.*",protocol="4"} 1$',
+    'build_info{version="\\d.*",protocol="5"} 1$',
   ])
     await expectLine(line)
   expect((await cluster.status()).witnesses).toMatchObject([{ node: 'n2' }])

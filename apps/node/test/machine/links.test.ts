@@ -240,3 +240,15 @@ test('Z5 also holds for a route that has resumed, and waits for a `give-up`', ()
   expect(cluster.now).toBeGreaterThan(home.trustedUntil)
   expect(home.heard('route-lost')).toHaveLength(1)
 })
+
+test.each([
+  { newest: 4, targets: 0 },
+  { newest: 5, targets: 3 },
+])('a cluster of protocol $newest offers $targets nodes for links', ({ newest, targets }) => {
+  const cluster = new MachineCluster(undefined, {}, { protocols: { oldest: 4, newest } }).ready()
+  cluster.run(1_000)
+  const session = cluster.session('n1')
+  const call = cluster.call('n1', session, { kind: 'query', what: 'status' })
+  cluster.run(100)
+  expect(cluster.answer('n1', session, call).linkTargets ?? []).toHaveLength(targets)
+})

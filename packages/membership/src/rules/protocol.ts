@@ -17,7 +17,12 @@ import { halt, type State } from './state.ts'
  * New fields and new kinds of messages need no new version if older releases may ignore them. A new version
  * is needed where an older release would do harm by ignoring them.
  */
-const PROTOCOLS: Protocols = { oldest: 4, newest: 4 }
+const PROTOCOLS: Protocols = { oldest: 4, newest: 5 }
+
+/** A master of 0.5.0 would take a session's link and its home for rivals, and deny the requests of one of them. */
+export function allowsLinks(view: Pick<View, 'protocol'> | undefined): boolean {
+  return view !== undefined && view.protocol >= 5
+}
 
 /** True for a stored view from before 0.5.0. Its cluster had no voters' log, backed locks or short outage time. */
 export function isLegacyProtocol({ protocol }: Pick<View, 'protocol'>): boolean {

@@ -140,14 +140,14 @@ describe('a voter of a cluster that lost its disks', () => {
 })
 
 describe('the founder', () => {
-  const introduction = { role: 'member', votes: 1, weight: 2, speaks: 4 }
+  const introduction = { role: 'member', votes: 1, weight: 2, speaks: 5 }
 
   it('asks everybody again until all have answered, then founds with what they said last', () => {
     const founder = startLoneVoter(undefined, 'a')
     const { ballot } = questionOf(founder)
     const promise = { kind: 'promise', ballot, outstanding: nobody, introduction }
     founder.hear('b', promise)
-    const newer = { ...introduction, speaks: 5 }
+    const newer = { ...introduction, speaks: 6 }
     founder.hear('b', { ...promise, introduction: newer }, { life: 1, address: 'moved' })
     // A node without a disk has no vote.
     founder.hear('c', promise, { storageId: undefined })
@@ -168,7 +168,7 @@ describe('the founder', () => {
       view: {
         epoch: 1,
         lastActive: 0,
-        protocol: 4,
+        protocol: 5,
         members: [
           { node: 'a', id: 1, joined: 1, leaving: false, weight: 1 },
           {

@@ -225,7 +225,7 @@ describe('on a store with a member of 0.4.0', () => {
       for (const node of 'ab') world.crash(node)
       world.start('a', { store: { exclusiveName } })
       world.secondsUntil('a')
-      expect(world.record.view).toMatchObject({ protocol: 4, members: [{ node: 'a' }] })
+      expect(world.record.view).toMatchObject({ protocol: 5, members: [{ node: 'a' }] })
     },
   )
 })

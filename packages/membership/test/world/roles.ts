@@ -3,7 +3,7 @@ import { ballotIn, createLoneVoter, type LoneVoter, processOf, viewOf } from './
 /** The ballot under which the lone voter asks for votes and leads. */
 export const own = { round: 8, ...processOf('b') }
 export const nobody = { everyoneMs: 0, members: [] }
-export const introduction = { role: 'member', votes: 1, weight: 1, speaks: 4 }
+export const introduction = { role: 'member', votes: 1, weight: 1, speaks: 5 }
 export const joining = { kind: 'join', role: 'member', votes: 0, weight: 1, speaks: 4, unheard: [] }
 /** What the leader proposes when `d` joins. */
 export const next = viewOf(6, { reason: 'of another leader' })

@@ -1,4 +1,4 @@
-import { execFile } from 'node:child_process'
+import { execFile, spawnSync } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
 
@@ -20,8 +20,8 @@ const program = `
   const options = { eval: true, execArgv: [], resourceLimits: { codeRangeSizeMb: 16 } }
   new Worker('console.log("runs")', options)`
 
-test.runIf(process.platform === 'linux')(
-  'a thread that is found to fit does not abort the process',
+test.runIf(spawnSync('prlimit', ['--version']).status === 0)(
+  'a thread that is found to fit does not abort the process (needs prlimit)',
   async () => {
     const words = ['--input-type=module', '-e', program]
     expect((await promisify(execFile)(process.execPath, words)).stdout).toBe('runs\n')

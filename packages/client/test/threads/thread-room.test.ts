@@ -1,3 +1,4 @@
+// @module-tag extended
 import { execFile, spawnSync } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'

@@ -2,8 +2,11 @@
 import { readFileSync } from 'node:fs'
 
 const MIB = 2 ** 20
-/** What a thread reserves beside its code: 318 MiB for V8's tables, 64 MiB for an arena of `malloc`, its stack, and a margin. */
-const THREAD_MIB = 400
+/**
+ * A thread reserves 400 MiB beside its code: V8's tables, its stack, and an arena of `malloc` of 64 MiB. Each other thread
+ * takes an arena at its first allocation, which may come just before this one starts. The rest is for two of those.
+ */
+const THREAD_MIB = 528
 
 /** Returns the limit for a thread's compiled code, for which V8 would reserve 512 MiB. Throws if the thread does not fit. */
 export function roomForThread(codeRangeSizeMb: number): { readonly codeRangeSizeMb: number } {

@@ -20,6 +20,7 @@ interface NotedRecord {
 /** Published in place of `NO_EXTENSIONS`, so that the next view has no note. */
 const EXTENSIONS = 'extensions'
 
+/** Keeps and erases the note that no client has an extension. */
 export class ExtensionNote {
   readonly #membership: Membership
   readonly #record: NotedRecord

@@ -13,6 +13,7 @@ import type { Instant, Millis } from '@holdfast/primitives'
 import { Schedule } from '@holdfast/primitives/internal'
 import { isUnfinished, type Route } from './route-table.ts'
 
+/** How long a failover may take, apart from the time for its locks. */
 export const FAILOVER_MS_MAX: Millis = 60_000
 /** Several times what the reclaim of a full record takes on a slow machine. */
 const MS_PER_LOCK: Millis = 1

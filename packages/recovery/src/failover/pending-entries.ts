@@ -20,6 +20,7 @@ export function isInGrace({ entry }: Pending): boolean {
   return entry.id === '' && entry.route > 0
 }
 
+/** The sessions of former members for which a recovery waits. */
 export class PendingEntries {
   readonly #byId = new Map<string, readonly Pending[]>()
   #hasUnstarted = false

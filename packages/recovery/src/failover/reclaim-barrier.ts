@@ -40,6 +40,7 @@ type Report =
   | { readonly stage: 'listing' | 'awaiting'; readonly routes: Set<Route> }
   | { readonly stage: 'said' }
 
+/** Decides when this node sends `reclaims-done`, and when it accepts attaches. */
 export class ReclaimBarrier {
   /** Turns true once in each view. */
   hasGraceElapsed = false

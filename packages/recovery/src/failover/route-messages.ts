@@ -4,8 +4,9 @@
  */
 import type { Millis, NodeName } from '@holdfast/primitives'
 
-/** The names of two rounds on the wire. */
+/** The name of the failover round on the wire. */
 export const FAILOVER = 'move'
+/** The name of the poll on the wire. */
 export const POLL = 'roll-call'
 
 /** A route whose lease may outlast that of its node by `waitMs`. */
@@ -53,6 +54,7 @@ export interface RouteAsk {
   readonly route: number
 }
 
+/** A message of session failover between two nodes. */
 export type RouteMessage =
   | RouteAsk
   | RegistryList

@@ -6,6 +6,7 @@
 import type { Incarnation, Instant, Millis } from '@holdfast/primitives'
 import { iterateBounded } from '@holdfast/primitives/internal'
 
+/** A session's attachment to this node, as its home or as a link. */
 export interface Route {
   /** The number of the session at this node. */
   readonly session: number
@@ -73,6 +74,7 @@ export function isUnfinished({ phase, hasLostHost }: Route): boolean {
   return phase === 'serving' ? hasLostHost : phase !== 'forgotten'
 }
 
+/** Finds routes by the number or the id of their session. */
 export class RouteTable {
   readonly #bySession = new Map<number, Route>()
   readonly #byId = new Map<string, readonly Route[]>()

@@ -70,6 +70,7 @@ const BANS_MAX = 10_000
 /** The most messages, and the most steps of passes, in one call of `work`. */
 const BATCH_SIZE = 200
 
+/** Takes the steps of all routes at this node, and answers the rounds of other members. */
 export class Routes {
   readonly table: RouteTable = new RouteTable()
   readonly barrier: ReclaimBarrier

@@ -254,7 +254,7 @@ describe.skipIf(!canBuild)('the libraries (needs cc and libdlm-dev)', { tags: 'e
       await expectGoodEnd(holder)
     })
 
-    test('that was stopped during its grant, and ask again', async () => {
+    test('that was stopped during its grant, and ask again', async ({ expect }) => {
       const first = start(['holder', 'late'])
       const late = start(['holder', 'late'])
       expect(await first.order('lock')).toBe('0')

@@ -20,7 +20,7 @@ test.concurrent.for([
   if (client !== 'none') {
     const lock = await program.lockspace('s').acquire('a')
     const { failover } = lock.handle.home.machine
-    await expect.poll(() => failover.conn.lease.extendedUntil).toBeGreaterThan(0)
+    await context.expect.poll(() => failover.conn.lease.extendedUntil).toBeGreaterThan(0)
   }
   if (client !== 'still holds') await program.close()
   await first.leave()

@@ -13,6 +13,7 @@ const cluster = way.includes('connect')
   : await embed({ ...node, thread: way !== 'no thread' })
 const close = () => cluster.close().then(() => console.log('closed'))
 if (way === 'connect, own listener') process.once('SIGTERM', close)
+else if (way === 'connect, exits') onStopSignal(() => close().then(() => process.exit()))
 else onStopSignal(close)
 
 await new Promise((resolve) => {

@@ -88,7 +88,7 @@ async function stopClient(context, way) {
   await using rival = await node.connect()
   const held = async () => (await rival.locks()).filter(({ granted }) => granted !== 'NL')
   await stopHolder(context, way, node.address, async () => expect(await held()).toHaveLength(2))
-  await expect.poll(held, { timeout: 30_000 }).toEqual([])
+  await context.expect.poll(held, { timeout: 30_000 }).toEqual([])
 }
 
 const OUTLAST = 'locks outlast close, and do not keep the process alive'
@@ -98,3 +98,16 @@ test(`${OUTLAST}: no thread`, { tags: 'extended' }, (context) => stopHolder(cont
 test(`${OUTLAST}: own listener`, { tags: 'extended' }, (context) =>
   stopClient(context, 'connect, own listener'),
 )
+
+test('an exit right after close ends the session', { tags: 'extended' }, async (context) => {
+  const ended = Promise.withResolvers()
+  const onEvent = (event) =>
+    event.kind === 'session-ended' && event.forMs > 4_000 && ended.resolve(event.reason)
+  await using node = await createNode({ listen: { port: 0 }, name: 'n1', timing: 'wan', onEvent })
+  const { worker } = await startWorker(context, 'connect, exits', {
+    script: 'holder',
+    place: node.address,
+  })
+  worker.kill('SIGTERM')
+  expect(await ended.promise).toBe('asked')
+})

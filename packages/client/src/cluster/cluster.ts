@@ -314,10 +314,12 @@ class ConnectedCluster implements Cluster {
   /** Goes on after `close` has returned. `onEnd` lets a stop signal end the process, which lifelong locks do not delay. */
   async #endAfterWork(rules: DrainRules, since: Instant, onEnd: () => void): Promise<void> {
     const { drain } = this.#manager
-    if (await drain.wait(rules, since)) return await this.#endSession().finally(onEnd)
-    // Without this a node on another machine would keep the locks for their lease.
+    // The program may exit as soon as `close` has returned. A node on another machine would then keep the locks for their lease.
     const atExit = (): void => void this.#manager.close()
     process.once('exit', atExit)
+    using cleanUp = new DisposableStack()
+    cleanUp.defer(() => process.off('exit', atExit))
+    if (await drain.wait(rules, since)) return await this.#endSession().finally(onEnd)
     onEnd()
     await drain.linger(rules, since, {
       unref: () => {
@@ -326,7 +328,6 @@ class ConnectedCluster implements Cluster {
       },
       end: () => this.#endSession(),
     })
-    process.off('exit', atExit)
   }
 
   async #endSession(): Promise<void> {

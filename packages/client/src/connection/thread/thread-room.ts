@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs'
 
 const MIB = 2 ** 20
 /**
- * A thread reserves 400 MiB beside its code: V8's tables, its stack, and an arena of `malloc` of 64 MiB. Each other thread
- * takes an arena at its first allocation, which may come just before this one starts. The rest is for two of those.
+ * A thread reserves about 380 MiB beside its code: V8's tables, its stack, and an arena of `malloc` of 64 MiB. Each other thread
+ * takes an arena at its first allocation, which may come just before this one starts. The rest is for one of those.
  */
-const THREAD_MIB = 528
+const THREAD_MIB = 446
 
 /** Returns the limit for a thread's compiled code, for which V8 would reserve 512 MiB. Throws if the thread does not fit. */
 export function roomForThread(codeRangeSizeMb: number): { readonly codeRangeSizeMb: number } {

@@ -5,6 +5,9 @@ import type { LockListener } from '../src/internal.ts'
 import type { SessionEvent } from '../src/model/messages.ts'
 import { type Bench, kinds, readyBench } from './session-bench.ts'
 
+const TERMS = { noQueue: false, useValue: false }
+const resource = { space: 'a', name: 'b' }
+
 function hold(session: Bench, parentNumber?: number): number {
   const lock = session.machine.nextNumber()
   session.machine.hold(lock, { parentNumber } as LockListener)
@@ -43,5 +46,30 @@ test('locks below a revoked one are lost with it', () => {
     parent,
     child,
     grandchild,
+  ])
+})
+
+test.each([
+  ['a conversion', (lock) => ({ kind: 'convert', lock, mode: 'EX', queueFair: false, ...TERMS })],
+  ['an unlock that writes', (lock) => ({ kind: 'unlock', lock, value: Uint8Array.of(1) })],
+  [
+    'a request for a child',
+    (parent) => ({
+      kind: 'request',
+      lock: 90,
+      parent,
+      resource,
+      mode: 'EX',
+      notify: false,
+      ...TERMS,
+    }),
+  ],
+])('while work still runs under a revoked lock, %s ends as lost', (_, callOn) => {
+  const session = readyBench()
+  const lock = session.machine.nextNumber()
+  session.machine.hold(lock, { isInUse: true } as LockListener)
+  expect(kinds(session.event(revoking(lock), 2))).toEqual(['lost'])
+  expect(session.put({ ...callOn(lock), call: 91 })).toMatchObject([
+    { kind: 'completed', completion: { outcome: 'lost' } },
   ])
 })

@@ -5,12 +5,13 @@
  *
  * Invariant: after `revoking` the program gets none of these locks, and none of their descendants. The node
  * may still grant one before it reads `give-up`, and would then free it while the program believes it holds
- * it. So their calls complete at once, and their later events are dropped.
+ * it. So their calls complete at once, also those made later, and their events are dropped.
  */
 
 import { earliestOf, type Instant } from '@holdfast/primitives'
 import type { Ledger } from '../ledger/ledger.ts'
 import { parentOf, type SessionLock } from '../ledger/session-lock.ts'
+import type { LockCall, PlainCall } from '../model/messages.ts'
 
 /** These locks, and all below them. */
 export function withDescendants(ledger: Ledger, locks: readonly number[]): ReadonlySet<number> {
@@ -19,6 +20,16 @@ export function withDescendants(ledger: Ledger, locks: readonly number[]): Reado
     lock !== undefined && (revoked.has(lock) || isTaken(parentOf(lock)))
   const below = ledger.locks.keys().filter((number) => isTaken(ledger.locks.get(number)))
   return new Set([...locks, ...below])
+}
+
+/** The operator's reason, if the call is on a revoked lock, or asks for a lock below one. */
+export function revocationOf(
+  call: LockCall | PlainCall,
+  revoked: ReadonlyMap<number, string>,
+): string | undefined {
+  if (!('lock' in call)) return undefined
+  const parent = 'parent' in call ? call.parent : undefined
+  return revoked.get(parent ?? call.lock)
 }
 
 /** Those of the locks under which work may be running. Ask before the ledger drops them. */

@@ -46,7 +46,7 @@ import type {
   SessionMachine,
   SessionMachineOptions,
 } from './machine-interface.ts'
-import { DelayedReleases, inUseAmong, withDescendants } from './revocation.ts'
+import { DelayedReleases, inUseAmong, revocationOf, withDescendants } from './revocation.ts'
 
 /** Events that stay in order behind a grant that waits for a valid lease. */
 type Parked = Event<'completion' | 'blocking' | 'lost' | 'space'>
@@ -79,6 +79,8 @@ export class RoutedSession {
   readonly #discards: Discards
   readonly #numbers: { last: number }
   readonly #releases = new DelayedReleases()
+  /** The revoked locks whose `give-up` is still due, each with the operator's reason. */
+  readonly #revoked = new Map<number, string>()
   outputs: RoutedOutput[] = []
   #parked: Parked[] = []
   /** The node and the session's name there, from the first pong on. */
@@ -274,7 +276,8 @@ export class RoutedSession {
   #onCall(asked: Asked, now: Instant): void {
     const { call } = asked
     const reason = whyRefused(call, this.ledger.calls.size, this.options.limits)
-    if (this.ended !== undefined) this.#emit(endedLost(asked))
+    const revoked = this.#revoked.size > 0 ? revocationOf(call, this.#revoked) : undefined
+    if (this.ended !== undefined || revoked !== undefined) this.#emit(endedLost(asked, revoked))
     else if (reason !== undefined) this.#emit(endedRefused(asked, reason))
     else {
       if (call.kind === 'leave-space' && call.force === 'discard') this.#discards.add(call)
@@ -312,6 +315,7 @@ export class RoutedSession {
     // The locks are of one tree, and so of one link.
     const user = { sender: this.ledger.locks.get(event.locks[0] ?? 0)?.sender }
     this.ledger.revokeLocks(gone, event.detail)
+    for (const lock of gone) this.#revoked.set(lock, event.detail)
     this.#releases.add({
       inUse,
       until: now + TIMEOUT_MS_MAX,
@@ -319,6 +323,7 @@ export class RoutedSession {
       isPossible: () => failover.senderOf(user).sink.isServing,
       send: () => {
         for (const lock of gone) this.ledger.letGo(lock)
+        for (const lock of gone) this.#revoked.delete(lock)
         failover.senderOf(user).sink.post({ kind: 'give-up', call: this.nextNumber(), locks })
       },
     })

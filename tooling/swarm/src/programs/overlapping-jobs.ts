@@ -3,6 +3,7 @@
  * often lost.
  */
 import type { LockHandle } from '@holdfast/client'
+import { Violation } from '../checkers/checker.ts'
 import { drawHoldMs, type Job, type JobContext } from './jobs.ts'
 import type { Entry } from './program-checker.ts'
 import { delay } from './virtual-system.ts'
@@ -38,12 +39,15 @@ export const convertThenRelease: Job = async (context) => {
   const { lock } = entry
   if ((await lock.completion).outcome !== 'granted') return
   await delay(drawHoldMs(random) / 10)
+  const wasLost = !lock.held
   const up = lock.convert('EX', { timeoutMs: 1 + random.below(1_000) })
   const isUnlock = random.chance(1, 2)
   if (isUnlock) checker.leave(entry)
   const down = isUnlock ? lock.unlock({ value: Uint8Array.of(1) }) : lock.convert('NL')
   context.mayCut()
-  await Promise.all([up, down])
+  const [{ outcome }] = await Promise.all([up, down])
+  if (wasLost && outcome === 'granted')
+    throw new Violation('programs', `${context.process.program} has converted a lost lock`)
   // A refused call leaves the lock to its program.
   if (isUnlock && lock.held) checker.enter(entry)
   await delay(drawHoldMs(random) / 10)

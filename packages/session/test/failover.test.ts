@@ -154,6 +154,17 @@ describe('a step of synchronous work outlasts the first lease of the next node',
     const ends = session.take().filter((step) => /confirm|closed|ended/.test(step))
     expect(ends).toEqual(['2 confirm', '3 confirm'])
   })
+
+  test('an embedded session then fails over to its own node again', () => {
+    const session = holding({ isEmbedded: true })
+    session.event(1, { kind: 'route-lost' })
+    session.replayAt(2)
+    session.event(2, { kind: 'closed', reason: 'session-expired' })
+    session.pass(200)
+    session.replayAt(3)
+    const ends = session.take().filter((step) => /confirm|closed|ended/.test(step))
+    expect(ends).toEqual(['2 confirm', '3 confirm'])
+  })
 })
 
 describe('C2: only the newest attach', () => {

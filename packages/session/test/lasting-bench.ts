@@ -11,12 +11,13 @@ export class LastingBench {
   #pings = new Map()
   #numbers = 0
 
-  constructor({ canFailOver = true, saves = false, hasOthers = false } = {}) {
+  constructor({ canFailOver = true, saves = false, hasOthers = false, isEmbedded = false } = {}) {
     this.facts = { saves, hasOthers }
     this.machine = createLastingSession({
       secret: 'secret_of_this_test',
       limits: { ...CLIENT_LIMITS, sessionTimeoutMs: 0 },
       first: 1,
+      isEmbedded,
     })
     this.call({ kind: 'introduce', name: 'test' })
     this.#open(1)

@@ -1,5 +1,5 @@
 /**
- * Carries a session's calls and events, and fails it over when a connection or a node fails. A *route* is the session's
+ * Watches a session's connections, and fails it over when one of them or a node fails. A *route* is the session's
  * attachment to one node, its *home*, which grants the lease. `../../docs/failover.md` has the rules and the proof.
  *
  *     serving ── the home or a link is lost ──► attach ──► confirm, replay ──► serving
@@ -12,35 +12,26 @@
  *   replaces the earlier routes only when its own lease lasts as long. Later grants of earlier nodes do not count,
  *   because the new node does not know of them. If it died, the locks could be freed under such a grant.
  * - C3: The client sends `close` only when the session has ended, because a node then frees its locks.
- * - C4: Calls keep their order: those in the ledger first, then those made during the failover.
  */
 
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
-import { AHEAD_MAX, NodeConnection } from '../connection/node-connection.ts'
-import { NodeSearch } from '../connection/node-search.ts'
+import type { NodeConnection } from '../connection/node-connection.ts'
 import {
   type ConnectionInput,
   type FailoverOptions,
   type FailoverOwner,
   OWN_CALL,
-  type Put,
 } from '../connection/types.ts'
-import type { SessionOutput } from '../contract/inputs-outputs.ts'
-import type { Asked, AskedOfNode, CompletionEvent, Event } from '../contract/session-types.ts'
+import type { Event } from '../contract/session-types.ts'
 import { toEnd } from '../ledger/completions.ts'
-import { Ledger, type OpenCall } from '../ledger/ledger.ts'
-import { Scheduler } from '../ledger/scheduler.ts'
-import type { Carrier } from '../ledger/session-lock.ts'
-import { type CallSink, Sender } from '../ledger/trees.ts'
-import type { OnAnswer } from '../links/flushes.ts'
-import { Links, type LinksContext } from '../links/links.ts'
+import type { LinksContext } from '../links/links.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
-import type { PingReport, SessionCall, SessionEvent } from '../model/messages.ts'
+import type { SessionCall, SessionEvent } from '../model/messages.ts'
 import { textOfOffer } from '../model/offer.ts'
+import { CallDispatcher } from './call-dispatcher.ts'
 import { Closing } from './closing.ts'
 import { NextNode } from './next-node.ts'
-import { replay, settle, weightOf } from './replay.ts'
-import { SessionTimeout } from './session-timeout.ts'
+import { replay, settle } from './replay.ts'
 import { type RouteFacts, type SharedMemory, SharedSession } from './shared-session.ts'
 
 /** A session that only waits for locks gives up on its node after this many pings without a renewal. */
@@ -50,65 +41,29 @@ const FAILOVER_REASONS: readonly string[] = ['authority-lost', 'node-evicted', '
 /** The route numbers of a session that two threads share. */
 export type RouteNumbers = Pick<SharedSession, 'nextRoute' | 'confirm'>
 
-/** A query of the machine itself, whose answer the program never sees. */
-type OwnQuery = AskedOfNode & { readonly onAnswer?: OnAnswer }
-
-export class FailoverManager implements CallSink, LinksContext {
-  readonly ledger: Ledger
-  readonly scheduler: Scheduler
-  readonly search: NodeSearch
-  readonly put: Put
-  readonly sender: Sender = new Sender(this)
-  /** The connection to the home. */
-  conn: NodeConnection
-  /** Absent for a session that sends all calls to its home. */
-  readonly links: Links | undefined
+export class FailoverManager extends CallDispatcher {
   /** True while pongs may lie unread, because the program is in a long loop of calls (C8). */
   isBlocked = false
-  /** True from when the program has noticed a take-over, until its `confirm` (C10). */
-  isTaken = false
   /** For the keepalive thread: until when the program may rely on a lease that the thread does not know. */
   programUntil: Instant = -Infinity
-  /** The number of the request that may take a link. Any other one goes to the home. */
-  mayUseLink: number | undefined
   readonly #options: FailoverOptions
-  readonly #owner: FailoverOwner
-  readonly #timeout: SessionTimeout
   readonly #next: NextNode
-  /** Absent while the session has no keepalive thread. */
-  #shared: SharedSession | undefined
   #routes: RouteNumbers | undefined
   /** The number of the newest attach, and that of the confirmed route. */
   #attached = 0
   #route = 1
-  /** `lost`: the route serves no more, although the home may be well. */
-  #phase: 'serving' | 'lost' | 'resuming' | 'over' = 'serving'
   #introduction: SessionCall | undefined
-  #replay: ReturnType<typeof replay> | undefined
   /** The event with which the current node has closed the session. */
   #lastEvent: Event<'closed'> | undefined
-  /** The time of the last input. */
-  #now: Instant = 0
   #watchedAt: Instant = 0
   #closing: Closing | undefined
   /** True if the session has ended with a persistent lock. */
   #leavesOrphans = false
 
   constructor(options: FailoverOptions, owner: FailoverOwner) {
-    const { limits, first, hasLinks, isEmbedded = false } = options
+    super(options, owner)
+    const { limits, isEmbedded = false } = options
     this.#options = options
-    this.#owner = owner
-    this.put = owner.put
-    this.scheduler = options.scheduler ?? new Scheduler()
-    this.search = options.search ?? new NodeSearch()
-    this.ledger = new Ledger({
-      put: hasLinks ? this.#emit : owner.emit,
-      onSettled: (open, was) => this.scheduler.onSettled(this.senderOf(open), open, was),
-    })
-    this.conn = new NodeConnection(first, limits.guardMs, owner.put)
-    this.links = hasLinks ? new Links(this) : undefined
-    const isInUse = (): boolean => !this.ledger.isEmpty || this.links?.isEmpty === false
-    this.#timeout = new SessionTimeout(options, isInUse, owner)
     this.#next = new NextNode({
       ...{ search: this.search, limits, put: owner.put, isEmbedded },
       current: () => this.conn,
@@ -141,13 +96,13 @@ export class FailoverManager implements CallSink, LinksContext {
   share(open: (route: number) => SharedMemory | undefined, now: Instant): void {
     const memory = open(this.#attached)
     if (memory === undefined) return
-    this.#shared = new SharedSession(memory, this.ledger, this.#facts)
-    this.#routes = this.#shared
-    this.#shared.begin(this.conn, now)
+    this.shared = new SharedSession(memory, this.ledger, this.#facts)
+    this.#routes = this.shared
+    this.shared.begin(this.conn, now)
   }
 
   readonly #facts: RouteFacts = () => {
-    const resuming = this.#phase === 'serving' ? 'serving' : 'resuming'
+    const resuming = this.phase === 'serving' ? 'serving' : 'resuming'
     // Others may wait for the failover of a link without locks. An embedded session costs nothing to keep.
     const isWatched = this.#options.isEmbedded === true || this.links?.isEmpty === false
     return { phase: this.#next.isSearching ? 'searching' : resuming, isWatched }
@@ -155,9 +110,9 @@ export class FailoverManager implements CallSink, LinksContext {
 
   /** Begins an input. Returns false while the keepalive thread has the session. Call `leave` in any case. */
   enter(now: Instant): boolean {
-    this.#now = now
-    this.#shared?.catchUp(this.conn, now)
-    if (this.#shared?.enter() !== false || this.#phase === 'over') return true
+    this.now = now
+    this.shared?.catchUp(this.conn, now)
+    if (this.shared?.enter() !== false || this.phase === 'over') return true
     if (this.isTaken) return false
     this.isTaken = true
     this.failOver()
@@ -165,161 +120,33 @@ export class FailoverManager implements CallSink, LinksContext {
     return false
   }
 
-  leave(now: Instant): void {
-    this.#shared?.leave(this.conn, now)
+  /** As of the last input. */
+  get hasExpired(): boolean {
+    return this.now >= this.conn.lease.until
   }
 
   /** The session timeout that pings ask for. */
   get timeoutMs(): Millis {
-    return this.#timeout.timeoutMs
+    return this.timeout.timeoutMs
   }
 
   deadline(): Instant | undefined {
     const { attached, end, lease } = this.conn
-    if (this.#phase === 'over' || attached === undefined) return this.#closing?.deadline()
-    const due = end === undefined && this.#phase !== 'lost' ? lease.stalledAt : lease.until
+    if (this.phase === 'over' || attached === undefined) return this.#closing?.deadline()
+    const due = end === undefined && this.phase !== 'lost' ? lease.stalledAt : lease.until
     const own = due !== undefined && due > this.#watchedAt ? due : undefined
-    const isUnnoticed = this.#phase === 'lost' && !this.#next.isSearching
-    const search = isUnnoticed && this.#mayFailOver(this.#now) ? this.#now : this.#next.deadline()
-    return earliestOf(earliestOf(search, own), this.#timeout.deadline(), this.links?.deadline())
-  }
-
-  // --- calls ---------------------------------------------------------------------------------------
-
-  call(asked: Asked, now: Instant): void {
-    const { call } = asked
-    const open = this.ledger.add(asked)
-    if (this.links !== undefined) this.#chooseLink(this.links, open, now)
-    // Status queries bypass the queue: a program makes them precisely when its calls are stuck.
-    if (call.kind === 'query' && call.what === 'status' && this.conn.end === undefined)
-      this.send(open, now)
-    else this.scheduler.put(this.senderOf(open), open, now) // C4
-  }
-
-  /** Each later call on a lock, or below it, uses the link of its request. */
-  #chooseLink(links: Links, open: OpenCall, now: Instant): void {
-    const { lock, asked } = open
-    const { call } = asked
-    if (call.kind === 'request' && lock !== undefined && call.call === this.mayUseLink) {
-      const isPlain = call.alone === true && call.parent === undefined && call.persistent !== true
-      if (isPlain) lock.sender = links.senderFor(call.resource, now)
-    } else if (call.kind === 'open-space') links.onOpening(call.space)
-    open.sender = (call.kind === 'reserve' ? this.ledger.locks.get(call.held) : lock)?.sender
-  }
-
-  senderOf(user: { readonly sender: Carrier | undefined } | undefined): Sender {
-    return (user?.sender?.current as Sender | undefined) ?? this.sender
-  }
-
-  ask(
-    sender: Sender,
-    query: Parameters<LinksContext['ask']>[1],
-    onAnswer: OnAnswer,
-    now: Instant,
-  ): void {
-    if (this.#phase === 'over') {
-      onAnswer(undefined, now)
-      return
-    }
-    const call = { ...query, call: this.#owner.nextNumber() }
-    const open = this.ledger.add({ kind: 'call', call, onAnswer } as OwnQuery)
-    open.sender = sender.current
-    this.scheduler.putFirst(sender.current, open)
-  }
-
-  readonly #emit = (output: SessionOutput): void => {
-    const asked: OwnQuery | undefined = output.kind === 'answered' ? output.asked : undefined
-    if (asked?.call.kind === 'open-space') this.links?.onOpened()
-    if (output.kind === 'answered' && asked?.onAnswer) asked.onAnswer(output.answer, this.#now)
-    else this.#owner.emit(output)
-  }
-
-  ping(call: number, now: Instant, report?: PingReport): void {
-    const links = this.isTaken ? undefined : this.links?.beforePing(call, now)
-    this.#timeout.beforePing(this.conn, now)
-    this.conn.ping(now, call, links ? { ...report, links } : report)
-  }
-
-  pingHome(now: Instant): void {
-    this.#owner.ping(now)
-  }
-
-  get isServing(): boolean {
-    return this.#phase === 'serving' && this.#replay === undefined && this.conn.end === undefined
-  }
-
-  get isOpen(): boolean {
-    return this.isServing && this.conn.unread < this.conn.window
-  }
-
-  /** As of the last input. */
-  get hasExpired(): boolean {
-    return this.#now >= this.conn.lease.until
-  }
-
-  get canFailOver(): boolean {
-    return this.conn.attached !== undefined
-  }
-
-  /**
-   * Backpressure: the program should request no new locks. Half of the window is reserved for calls on its
-   * existing locks.
-   */
-  get isCrowded(): boolean {
-    const isHomeCrowded = this.conn.unread + this.sender.arrivals.length >= this.conn.window / 2
-    return isHomeCrowded || this.links?.isCrowded === true
-  }
-
-  send(open: OpenCall, now: Instant): void {
-    this.sendOn(this.conn, open, now)
-    if (this.conn.wantsPing) this.#owner.ping(now)
-  }
-
-  sendOn(conn: NodeConnection, open: OpenCall, now: Instant): void {
-    if ('lock' in open.asked.call) this.#timeout.beforeLockCall(this.conn, now)
-    // The scheduler also sends between two inputs. After a take-over, the next replay sends the call.
-    const isOwn = this.#shared?.enter() ?? true
-    this.ledger.markSent(open)
-    if (isOwn) conn.send(open.asked.call)
-    this.leave(now)
-    conn.sent += 1
-  }
-
-  post(call: SessionCall): void {
-    this.conn.send(call)
-  }
-
-  complete(completion: CompletionEvent, now: Instant): void {
-    this.#shared?.enter()
-    this.#owner.handleEvent(completion, now)
-    this.leave(now)
-  }
-
-  run(sender: Sender, now: Instant): void {
-    this.scheduler.run(sender, now)
-  }
-
-  /** Sends what has had to wait. Call this after each input that is no call. */
-  flush(now: Instant): void {
-    // Other programs wait for a replay, so it always has the full window.
-    while (this.#replay !== undefined && this.conn.unread < AHEAD_MAX) {
-      const { done, value } = this.#replay.next()
-      if (done === true) this.#replay = undefined
-      else if (value.kind === 'completion') this.complete(value, now)
-      else this.conn.send(value)
-      if (done !== true) this.conn.sent += weightOf(value)
-      if (this.conn.wantsPing) this.#owner.ping(now)
-    }
-    this.scheduler.run(this.sender, now)
+    const isUnnoticed = this.phase === 'lost' && !this.#next.isSearching
+    const search = isUnnoticed && this.#mayFailOver(this.now) ? this.now : this.#next.deadline()
+    return earliestOf(earliestOf(search, own), this.timeout.deadline(), this.links?.deadline())
   }
 
   // --- events --------------------------------------------------------------------------------------
 
   take(input: ConnectionInput, now: Instant): void {
-    this.#now = now
+    this.now = now
     this.#closing?.take(input, now)
     if (input.kind === 'link-dialed') this.links?.onDialed(input, now)
-    if (this.#phase === 'over') return
+    if (this.phase === 'over') return
     if (input.kind === 'event') this.#onEvent(input.connection, input.event, now)
     else if (input.kind === 'disconnected') this.#onDisconnected(input, now)
     else if (input.kind === 'dialed') this.#next.onDialed(input.connection)
@@ -327,7 +154,7 @@ export class FailoverManager implements CallSink, LinksContext {
     else if (input.kind === 'clock-jumped')
       for (const conn of [this.conn, this.#next.conn])
         conn?.lease.age(input.lostMs ?? Infinity, now)
-    for (const event of this.#timeout.takeDue(now)) if (!this.isTaken) this.#onOwnEvent(event, now)
+    for (const event of this.timeout.takeDue(now)) if (!this.isTaken) this.#onOwnEvent(event, now)
     if (input.kind !== 'event' || input.event.kind !== 'completion') this.#watch(now)
   }
 
@@ -352,9 +179,9 @@ export class FailoverManager implements CallSink, LinksContext {
 
   #onOwnEvent(event: SessionEvent, now: Instant): void {
     const { kind } = event
-    if (this.#timeout.delays(event, now)) return
+    if (this.timeout.delays(event, now)) return
     if (kind === 'pong') this.#onPong(event, now)
-    else if (kind === 'registered') this.#timeout.onRegistered(this.conn)
+    else if (kind === 'registered') this.timeout.onRegistered(this.conn)
     else if (kind === 'resumed') this.#onResumed(now)
     else if (kind === 'route-lost') this.failOver()
     else if (kind === 'closed') this.#onClosed(event, now)
@@ -370,35 +197,36 @@ export class FailoverManager implements CallSink, LinksContext {
     else if (kind === 'attached' && this.#options.offer !== undefined) conn.attached = event
     else if (kind === 'leaving' || kind === 'staying') conn.isLeaving = kind === 'leaving'
     else if (kind === 'space' && event.call === OWN_CALL) return
-    this.#owner.handleEvent(event, now)
+    this.owner.handleEvent(event, now)
   }
 
   #onRefused(answer: Event<'refused'>, now: Instant): void {
-    if (answer.call !== OWN_CALL) this.#owner.handleEvent(answer, now)
+    if (answer.call !== OWN_CALL) this.owner.handleEvent(answer, now)
     else this.#onClosed({ kind: 'closed', reason: 'refused', detail: answer.reason }, now)
   }
 
   #onPong(pong: Event<'pong'>, now: Instant): void {
     const at = this.conn.onPong(pong, now)
     if (at === undefined) return
-    this.#owner.onNews?.({ kind: 'answered', at, authorityMs: pong.authorityMs })
-    this.#timeout.onPong(pong, this.conn, now)
-    this.#owner.handleEvent(pong, now)
+    this.owner.onNews?.({ kind: 'answered', at, authorityMs: pong.authorityMs })
+    this.timeout.onPong(pong, this.conn, now)
+    this.owner.handleEvent(pong, now)
     this.links?.onHomePong(pong, at, now)
     // The calls since the last ping may fill a window that has just narrowed.
-    if (this.conn.wantsPing) this.#owner.ping(now)
+    if (this.conn.wantsPing) this.owner.ping(now)
   }
 
   #onClosed(event: Event<'closed'>, now: Instant): void {
     const { conn } = this
     const { lease } = conn
     // A new route may expire before its `confirm` arrives. The lease that the session has kept is still recorded (C2).
-    const isLateConfirm = event.reason === 'session-expired' && this.#phase === 'resuming'
-    if (!this.#outlivesHome || !(isLateConfirm || FAILOVER_REASONS.includes(event.reason))) {
+    const isLateConfirm = event.reason === 'session-expired' && this.phase === 'resuming'
+    const isOfNode = this.#outlivesHome && FAILOVER_REASONS.includes(event.reason)
+    if (!isLateConfirm && !isOfNode) {
       // The program must stop using its locks before the node receives `close`.
-      this.#owner.onNews?.({ kind: 'ended', end: toEnd(event) })
+      this.owner.onNews?.({ kind: 'ended', end: toEnd(event) })
       conn.attached = undefined
-      this.#owner.handleEvent(event, now)
+      this.owner.handleEvent(event, now)
       return
     }
     const { keptMs } = event
@@ -406,7 +234,7 @@ export class FailoverManager implements CallSink, LinksContext {
       // Safe to count from this ping: the node's next incarnation starts after every ping that this one has
       // answered.
       lease.prolong(lease.ackedPingAt, keptMs)
-      this.#owner.onNews?.({ kind: 'answered', at: lease.ackedPingAt, authorityMs: keptMs })
+      this.owner.onNews?.({ kind: 'answered', at: lease.ackedPingAt, authorityMs: keptMs })
     }
     conn.hangUp({ close: false })
     this.#lastEvent = event
@@ -434,18 +262,18 @@ export class FailoverManager implements CallSink, LinksContext {
 
   #onConnectionEnded(end: SessionEnd, now: Instant): void {
     this.conn.lease.end = end
-    this.#owner.onNews?.({ kind: 'ended', end })
-    this.#owner.handleEvent({ kind: 'failing-over' }, now)
+    this.owner.onNews?.({ kind: 'ended', end })
+    this.owner.handleEvent({ kind: 'failing-over' }, now)
   }
 
   // --- failover ------------------------------------------------------------------------------------
 
   /** The route serves no more. The next input begins the search. */
   failOver(): void {
-    if (this.#phase === 'lost' || this.#phase === 'over' || !this.canFailOver) return
-    this.#phase = 'lost'
-    this.#replay = undefined
-    this.#owner.handleEvent({ kind: 'failing-over' }, this.#now)
+    if (this.phase === 'lost' || this.phase === 'over' || !this.canFailOver) return
+    this.phase = 'lost'
+    this.replay = undefined
+    this.owner.handleEvent({ kind: 'failing-over' }, this.now)
   }
 
   #mayFailOver(now: Instant): boolean {
@@ -455,23 +283,23 @@ export class FailoverManager implements CallSink, LinksContext {
   /** True if the session has to leave its route, whatever the lease of the next node is. */
   get #mustFailOver(): boolean {
     const { end, isLeaving } = this.conn
-    return this.#phase === 'lost' || end !== undefined || (isLeaving && this.#outlivesHome)
+    return this.phase === 'lost' || end !== undefined || (isLeaving && this.#outlivesHome)
   }
 
   #watch(now: Instant): void {
-    if (this.#phase === 'over') return
+    if (this.phase === 'over') return
     this.#watchedAt = now
     if (now >= (this.links?.deadline() ?? Infinity)) this.links?.retryFlushes(now)
     const { end, lease } = this.conn
     const isStalled = this.#suspectsHome(now)
     const mayFailOver = this.#mayFailOver(now)
-    const reason = end ?? (this.#phase === 'lost' ? 'the session could not fail over' : undefined)
+    const reason = end ?? (this.phase === 'lost' ? 'the session could not fail over' : undefined)
     if (reason !== undefined && (!mayFailOver || this.#isInVain(now))) this.#giveUp(reason, now)
     else if (!mayFailOver && isStalled && lease.pingsWithoutRenewal > PINGS_WITHOUT_RENEWAL_MAX)
       this.#giveUp('the node answers no more', now)
     else {
       const isWanted = mayFailOver && (this.#mustFailOver || isStalled)
-      if (isWanted !== this.#next.isSearching) this.#shared?.republish()
+      if (isWanted !== this.#next.isSearching) this.shared?.republish()
       this.#next.watch(isWanted, now)
     }
   }
@@ -496,8 +324,7 @@ export class FailoverManager implements CallSink, LinksContext {
     if (isEmbedded) return undefined
     const isOwn = conn.isCurrent && conn.renews === undefined && !this.isTaken
     const isWell = conn.end === undefined && !conn.isLeaving && !conn.lease.isStalled(now)
-    if (this.#phase !== 'lost' || !isOwn || !isWell)
-      return this.links?.takeOpen(limits.guardMs, now)
+    if (this.phase !== 'lost' || !isOwn || !isWell) return this.links?.takeOpen(limits.guardMs, now)
     const next = conn.reopen(limits.guardMs)
     conn.lease.end = { reason: 'connection-lost', detail: conn.end as string }
     return next
@@ -505,7 +332,7 @@ export class FailoverManager implements CallSink, LinksContext {
 
   #attach(conn: NodeConnection, now: Instant): void {
     // A pause of one node can delay the renewals of all. Against a stale lease, any candidate would win then.
-    if (!this.#mustFailOver) this.#owner.ping(now)
+    if (!this.#mustFailOver) this.owner.ping(now)
     this.#sendAttach(conn, this.ledger.locks.size)
   }
 
@@ -542,57 +369,50 @@ export class FailoverManager implements CallSink, LinksContext {
   #switchTo(next: NodeConnection, keptUntil: Instant, now: Instant): void {
     const { conn: last, ledger } = this
     const { lastGrant } = next.lease
-    if (lastGrant) this.#owner.onNews?.({ kind: 'answered', ...lastGrant, isNewRoute: true })
+    if (lastGrant) this.owner.onNews?.({ kind: 'answered', ...lastGrant, isNewRoute: true })
     // A session without locks is served at once, and so before the new node's lease could catch up.
     if (!ledger.isEmpty) next.lease.keep(last.lease.until) // C2
     this.#next.take(now)
     this.isTaken = false
     this.conn = next
     this.#route = this.#attached
-    this.#phase = 'resuming'
+    this.phase = 'resuming'
     this.#lastEvent = undefined
     last.hangUp({ close: false })
     this.links?.onConfirmed(next.opened?.node)
-    this.#timeout.onConfirmed()
-    for (const event of settle(ledger)) this.#owner.handleEvent(event, now)
+    this.timeout.onConfirmed()
+    for (const event of settle(ledger)) this.owner.handleEvent(event, now)
     const leaseMs = next.isCurrent && keptUntil > now && { leaseMs: Math.ceil(keptUntil - now) }
     const entries = !ledger.isEmpty && { entries: ledger.grantedCount }
     next.send({ kind: 'confirm', call: OWN_CALL, ...entries, ...leaseMs })
     // The program may block next, so the ledger follows in the same turn.
-    this.#replay = replay(ledger, ledger.sentTotal, now)
-    this.#owner.ping(now)
+    this.replay = replay(ledger, ledger.sentTotal, now)
+    this.owner.ping(now)
   }
 
   #onResumed(now: Instant): void {
     const { opened } = this.conn
-    if (this.#phase !== 'resuming' || opened === undefined) return
-    this.#phase = 'serving'
-    this.#shared?.republish()
+    if (this.phase !== 'resuming' || opened === undefined) return
+    this.phase = 'serving'
+    this.shared?.republish()
     const { session, leaseMs, node } = opened
-    this.#owner.handleEvent({ kind: 'failed-over', session, leaseMs, node }, now)
+    this.owner.handleEvent({ kind: 'failed-over', session, leaseMs, node }, now)
   }
 
   // --- the end -------------------------------------------------------------------------------------
 
   #giveUp(reason: string, now: Instant): void {
-    if (this.#lastEvent !== undefined) this.#owner.handleEvent(this.#lastEvent, now)
-    this.#owner.onBroken(reason)
-  }
-
-  /** Call this when the session ends. A persistent lock whose unlock was not sent would stay as an orphan. */
-  sendLastCalls(): void {
-    if (this.#phase !== 'serving' || this.#shared?.isTaken) return
-    for (const open of this.ledger.calls.values())
-      if (open.state === 'unsent') this.senderOf(open).sink.post(open.asked.call)
+    if (this.#lastEvent !== undefined) this.owner.handleEvent(this.#lastEvent, now)
+    this.owner.onBroken(reason)
   }
 
   /** Takes no further event, and begins no failover. The connections stay open until `end`. */
   halt(): void {
-    this.#phase = 'over'
+    this.phase = 'over'
     for (const { rare } of this.ledger.locks.each())
       this.#leavesOrphans ||= rare?.persistent === true
-    this.#shared?.halt()
-    this.links?.retryFlushes(this.#now)
+    this.shared?.halt()
+    this.links?.retryFlushes(this.now)
   }
 
   /** `close`: the program has been notified of the end, so the nodes may free its locks (C3). */

@@ -86,6 +86,8 @@ export interface ClientSetup {
    * lease there, and relies on the offer at once.
    */
   readonly hasOlderFailover?: boolean
+  /** True if the client never sends the end of a replay, although it goes on pinging. */
+  readonly stallsReplays?: boolean
   /** The mean lifetime of a connection that is broken at random, ms. Default 4,000. */
   readonly connectionMs?: Millis | undefined
   /** True when a session that can fail over must keep its locks through all faults of the world. */

@@ -189,6 +189,7 @@ export class SessionTransport {
     const { process, random, onFailover } = this.#setup
     const write = (): void => this.#connections.get(connection)?.call(call)
     if (this.#sides.get(connection)?.isOpen === false) return
+    if (this.#setup.stallsReplays && call.kind === 'reclaims-end') return
     const isOfProgram = this.#readers.get(connection) === this.#setup
     if (this.delaysPings && isOfProgram && call.kind === 'ping') process.whenRunning(write)
     else write()

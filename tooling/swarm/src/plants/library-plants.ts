@@ -115,10 +115,19 @@ const bugs: readonly Bug[] = [
     schedule: 'operator-revokes',
   },
   {
+    name: 'revoked-lock-takes-calls',
+    seed: 50,
+    file: 'packages/session/src/machine/session-machine.ts',
+    find: 'this.#revoked.size > 0 ?',
+    replace: 'false ?',
+    note: 'a program converts a revoked lock under which work still runs, and is granted that',
+    schedule: 'operator-revokes',
+  },
+  {
     name: 'lease-expires-unread',
     seed: 4,
     file: 'packages/session/src/failover/failover.ts',
-    find: 'this.#shared?.catchUp(this.conn, now)',
+    find: 'this.shared?.catchUp(this.conn, now)',
     replace: '',
     also: [
       {

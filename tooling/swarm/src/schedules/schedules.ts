@@ -43,7 +43,9 @@ import {
   attachedAndDead,
   clientsCloseInFailovers,
   failoverNeverEnds,
+  lateFirstLease,
   nodeLeftBehind,
+  replayStalls,
 } from './failover/troubled-failovers.ts'
 import { commitToWitnessLost } from './leases/commit-to-witness-lost.ts'
 import { deafToViews } from './leases/deaf-to-views.ts'
@@ -252,6 +254,8 @@ export const byNameOnly: readonly Schedule[] = [
   loopOverTheExpiry,
   takeOverAfterCalls,
   attachedAndDead,
+  replayStalls,
+  lateFirstLease,
   noteOutlastsAFailover,
   ...olderFailoverRaces,
 ]

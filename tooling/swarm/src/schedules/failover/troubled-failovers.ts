@@ -76,6 +76,48 @@ export const attachedAndDead: Schedule = once(
   },
 )
 
+/** A client pings on, but never ends its replay. The recovery waits for its last lease, and not for the minute of a ban. */
+export const replayStalls: Schedule = once(
+  'replay-stalls',
+  12,
+  (options) => staged({ ...options, clients: [], clientLatencyMs: 2 }, voters(3)),
+  (stage, lost) => {
+    const { promiseMs, world } = stage
+    const holder = new Holder(stage, lost, 'x', { stallsReplays: true })
+    stage.after(promiseMs, () => {
+      holder.nodes = stage.others(lost)
+      stage.abandon(lost)
+      lost.crash()
+      // A client that begins again and again meets the ban.
+      stage.when(
+        () => holder.client.isFailingOver,
+        () => {
+          holder.nodes = []
+        },
+      )
+      const withinMs = 4 * promiseMs + 2 * (world.options.timeoutMs ?? 0)
+      stage.expectRecovery(withinMs, () => missingRecovery(stage.others(lost)))
+    })
+  },
+)
+
+/** A new client dials a partitioned node whose lease runs out. It must get none there, so that it tries the next node. */
+export const lateFirstLease: Schedule = once(
+  'late-first-lease',
+  4,
+  (options) => staged({ ...options, clients: [], clientLatencyMs: 2 }, voters(3)),
+  (stage, node) => {
+    const { promiseMs, random } = stage
+    stage.after(promiseMs, () => stage.isolate(node))
+    stage.after(promiseMs * 1.5 + random.below(promiseMs / 4), () => {
+      const { client } = new Holder(stage, node, undefined)
+      stage.expect(promiseMs / 10, () =>
+        client.trusted ? `${client.name} has a lease that is too short for a failover` : undefined,
+      )
+    })
+  },
+)
+
 function closeInFailover(stage: Stage): void {
   const { world, random } = stage
   for (const { client } of world.workingClients)

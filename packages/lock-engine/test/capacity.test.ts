@@ -19,7 +19,7 @@ test('while memory is short, some locks have to go before others come', () => {
   )
   room.onMemory(true, 200)
   expect(room.error(200)).toBe(
-    'the memory of this node is short, and 200 locks are in it: unlock some, or use another node',
+    "the memory of this node is short, and it has 200 locks beside the cluster's tickets and markers: unlock some, or use another node",
   )
   expect([190, 189].map((locks) => room.error(locks) === undefined)).toEqual([false, true])
   room.onMemory(true, 190)

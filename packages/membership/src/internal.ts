@@ -16,6 +16,7 @@ export type {
 } from './model/attachment.ts'
 export {
   attachmentOf,
+  hashOf,
   isAttachedItem,
   RECORD_ITEM_BYTES_MAX,
   sizeOfItem,
@@ -54,6 +55,6 @@ export { RegisterCore } from './register/register.ts'
 export { StoredJournal } from './register/stored-journal.ts'
 export { waitOutMs } from './rules/agreed-timing.ts'
 export type { StoreStatus } from './rules/agreement.ts'
-export { allowsLinks, isLegacyProtocol } from './rules/protocol.ts'
+export { allowsLinks, isLegacyProtocol, sendsOnlyDifferences } from './rules/protocol.ts'
 export type { QuorumReport, VoterStatus } from './rules/quorum-report.ts'
 export type { MemberStatus, Seat } from './rules/status.ts'

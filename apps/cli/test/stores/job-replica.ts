@@ -1,4 +1,4 @@
-/** A replica that answers each line of its input, such as `give NAME`. Arguments: the store's URL, and options as JSON. */
+/** A replica that answers each line of its input, such as `give NAME`. Arguments: the store's URL or nothing, and options as JSON. */
 import { createInterface } from 'node:readline'
 import { handOver, redeem } from '@holdfast/client'
 import { runOnce } from '@holdfast/client/recipes'
@@ -9,15 +9,18 @@ import { postgres } from '@holdfast/store-postgres'
 import { sqlite } from '@holdfast/store-sqlite'
 
 const [url, given] = process.argv.slice(2)
-const store = ({ postgres, etcds: etcd, kubernetes }[url.split(':')[0]] ?? sqlite)(url)
+const storeOf = { postgres, etcds: etcd, kubernetes }[url.split(':')[0]] ?? sqlite
+const { keepsEvents, ...options } = JSON.parse(given)
+const events = []
 const cluster = await embed({
-  store,
+  ...(url && { store: storeOf(url) }),
+  ...(keepsEvents && { onEvent: (event) => events.push(event.fact?.fact ?? event.fact ?? event) }),
   listen: { port: 0 },
   quickStart: true,
   closeOn: ['SIGTERM'],
   // Its locks and hanging jobs never end.
   drainMs: 0,
-  ...JSON.parse(given),
+  ...options,
 })
 const space = cluster.lockspace('jobs')
 const atLeastMs = 600_000
@@ -31,6 +34,25 @@ const commands = {
       .get(name)
       .unlock()
       .then(() => true),
+  keep: async (name) => (await space.acquire(name, { persistent: true })).unlock({ orphan: true }),
+  share: async (name) =>
+    handOver(await space.acquire(name, { mode: 'PR' }), { withinMs: atLeastMs }),
+  // These three answer with JSON.
+  events: async () => JSON.stringify(events.splice(0)),
+  refusal: (name) => commands.give(name).catch(({ message }) => JSON.stringify(message)),
+  async usage() {
+    const headers = { authorization: `Bearer ${options.clientToken}` }
+    const metrics = await (
+      await fetch(`${cluster.embedded.httpAddress}/metrics`, { headers })
+    ).text()
+    const [received, entries] = [/bytes_total{dir="in"} (.*)/, /^holdfast_reservations (.*)/m].map(
+      (line) => Number(line.exec(metrics)?.[1]),
+    )
+    globalThis.gc?.()
+    const { user, system } = process.cpuUsage()
+    const heap = process.memoryUsage().heapUsed
+    return JSON.stringify({ received, entries, heap, cpuMs: (user + system) / 1_000 })
+  },
   purge: () => space.purge(),
   holds: async (name) => !held.get(name).signal.aborted,
   pass: async (name) => (await redeem(space, await commands.give(name))).unlock().then(() => true),

@@ -6,16 +6,27 @@ import { createInterface } from 'node:readline'
 import { onTestFinished } from 'vitest'
 import { SOURCE } from '../support/running.ts'
 
-export async function startReplica(url: string, folder: string, options = {}) {
-  const args = [SOURCE, join(import.meta.dirname, 'job-replica.ts'), url, JSON.stringify(options)]
+export async function startReplica(url: string, folder: string, options = {}, flags = []) {
+  const replica = spawnReplica(url, folder, options, flags)
+  await replica.ask('try anything')
+  return replica
+}
+
+export function spawnReplica(url: string, folder: string, options = {}, flags = []) {
+  const program = [join(import.meta.dirname, 'job-replica.ts'), url, JSON.stringify(options)]
   const env = { ...process.env, TMPDIR: folder }
-  const child = spawn(process.execPath, args, { env, stdio: ['pipe', 'pipe', 'inherit'] })
+  const child = spawn(process.execPath, [SOURCE, ...flags, ...program], { env })
+  let errors = ''
+  child.stderr.on('data', (text) => {
+    errors += text
+    process.stderr.write(text)
+  })
   onTestFinished(() => void child.kill('SIGKILL'))
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
   const ask = async (line: string) => {
     child.stdin.write(`${line}\n`)
     return (await lines.next()).value
   }
-  await ask('try anything')
-  return { ask, pid: child.pid, stop: (signal) => child.kill(signal) && once(child, 'exit') }
+  const stop = (signal) => child.kill(signal) && once(child, 'exit')
+  return { ask, stop, pid: child.pid, stderr: () => errors }
 }

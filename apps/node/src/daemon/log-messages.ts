@@ -119,6 +119,10 @@ const templates: TemplatesByKind = {
   'attachment-failed': warn(
     ({ reason }) => `cannot read or write the table of tickets and markers in its store: ${reason}`,
   ),
+  'catching-up': info(
+    ({ from, percent }) =>
+      `has read ${percent} % of the tickets, markers and persistent locks from ${from.join(', ')}`,
+  ),
   'awaiting-voters': warn(
     ({ voters }) =>
       `grants nothing until it has read the tickets, markers and persistent locks from the disks of enough voters, and has no answer from ${voters.join(', ') || 'former ones'}: start them, or if their disks are lost, run holdfast force-new-cluster`,

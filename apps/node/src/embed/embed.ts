@@ -195,6 +195,7 @@ const TROUBLES: readonly string[] = [
   'store-unsafe',
   'attachment-failed',
   'awaiting-voters',
+  'catching-up',
   'refused',
   'restarting',
   'store-away',

@@ -1,23 +1,29 @@
 /**
  * The file of a voter's log of reservations. Each line has a checksum, a space, and JSON: first the header with
- * `format`, then lists of batches.
+ * `format`, then lists of batches. In format 2 a line may also begin a later log, with its header, the number of batches that
+ * it keeps, and its further ones.
  *
  * Invariant: after a crash, the file has the last acknowledged log or a later one, or is reported as damaged. An append
- * is one line, so only the last line can be torn. A new log replaces the file by a rename.
+ * is one line, so only the last line can be torn. A log that keeps nothing replaces the file by a rename.
  */
 import { createHash } from 'node:crypto'
 import { type FileHandle, open, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { StoredLog } from '../machine/index.ts'
+import { heapBytesMax, MIB } from './heap-size.ts'
 
 const NAME = 'reservations'
-const FORMAT = 1
+const FORMAT = 2
+/** A line has at most so many batches, unless they have come during one write. */
+const LINE_BATCHES = 16
+/** Reading a file takes about this many times its size. */
+const READ_FACTOR = 4
 const SUM_LENGTH = 16
 
 export class LogFile {
   readonly #directory: string
   /** The open file, and its content. Absent before the first write, and after a failed one. */
-  #open: { readonly handle: FileHandle; log: StoredLog } | undefined
+  #open: { readonly handle: FileHandle; readonly format: number; log: StoredLog } | undefined
   #tail: Promise<unknown> = Promise.resolve()
 
   constructor(directory: string) {
@@ -31,6 +37,11 @@ export class LogFile {
       return undefined
     })
     if (handle === undefined) return undefined
+    const neededMiB = Math.ceil((READ_FACTOR * (await handle.stat()).size) / MIB)
+    if (neededMiB > heapBytesMax() / MIB)
+      throw new Error(
+        `its tickets, markers and persistent locks need a heap of over ${neededMiB} MiB; raise --max-old-space-size`,
+      )
     // The last process may have died before its sync, and this one acknowledges what it reads.
     await handle.sync()
     await this.#syncDirectory()
@@ -46,8 +57,9 @@ export class LogFile {
 
   async #write(log: StoredLog): Promise<void> {
     const file = this.#open
-    if (file?.log.batches !== log.batches) return await this.#replace(log)
-    await file.handle.appendFile(lineOf(log.batches.slice(file.log.length, log.length)))
+    const line = file && nextLine(file.format, file.log, log)
+    if (file === undefined || line === undefined) return await this.#replace(log)
+    await file.handle.appendFile(lineOf(line))
     await file.handle.datasync()
     file.log = log
   }
@@ -55,10 +67,14 @@ export class LogFile {
   async #replace(log: StoredLog): Promise<void> {
     await this.#closeFile()
     const handle = await this.#openFile(`${NAME}.new`, 'w')
-    this.#open = { handle, log }
-    await handle.appendFile(lineOf({ format: FORMAT, ...log.header }))
-    for (let at = 0; at < log.length; at += 16)
-      await handle.appendFile(lineOf(log.batches.slice(at, Math.min(at + 16, log.length))))
+    // Until all nodes are upgraded, this one may go back to 0.5.0.
+    const format = log.isContinued ? FORMAT : 1
+    this.#open = { handle, format, log }
+    await handle.appendFile(lineOf({ format, ...log.header }))
+    for (let at = 0; at < log.length; at += LINE_BATCHES)
+      await handle.appendFile(
+        lineOf(log.batches.slice(at, Math.min(at + LINE_BATCHES, log.length))),
+      )
     // Damage to the snapshot must not look like a torn append.
     await handle.appendFile(lineOf([]))
     await handle.sync()
@@ -88,6 +104,24 @@ export class LogFile {
   }
 }
 
+interface Continuation extends Pick<StoredLog, 'header' | 'batches'> {
+  readonly keeps: number
+}
+
+/** The line that makes the file have `next`. `undefined` if it has to be replaced. */
+function nextLine(
+  format: number,
+  last: StoredLog,
+  next: StoredLog,
+): StoredLog['batches'] | Continuation | undefined {
+  if (last.batches === next.batches) return next.batches.slice(last.length, next.length)
+  const shared = Math.min(last.length, next.length)
+  const differs = next.batches.findIndex((batch, at) => at >= shared || batch !== last.batches[at])
+  const keeps = differs < 0 ? shared : differs
+  if (format < FORMAT || keeps === 0 || next.length - keeps > LINE_BATCHES) return undefined
+  return { header: next.header, keeps, batches: next.batches.slice(keeps, next.length) }
+}
+
 function sumOf(json: string): string {
   return createHash('sha256').update(json).digest('hex').slice(0, SUM_LENGTH)
 }
@@ -103,13 +137,17 @@ function parseLog(text: string): StoredLog {
     return line.startsWith(sumOf(json)) ? JSON.parse(json) : undefined
   })
   const [first, ...lists] = values.slice(0, values.findLastIndex(Boolean) + 1)
-  const { format, ...header } = first ?? {}
+  let { format, ...header } = first ?? {}
   if (format > FORMAT)
     throw new Error(`${NAME} has format ${format} of a newer release; use that release`)
   if (first === undefined || lists.length === 0 || lists.includes(undefined))
     throw new Error(
       `${NAME} is damaged; start with another, empty folder: the node then joins as one that lost its disk`,
     )
-  const batches = lists.flat()
+  const batches: StoredLog['batches'][number][] = []
+  for (const line of lists) {
+    if (!Array.isArray(line)) [header, batches.length] = [line.header, line.keeps]
+    batches.push(...(line.batches ?? line))
+  }
   return { header, batches, length: batches.length }
 }

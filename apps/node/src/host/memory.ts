@@ -19,9 +19,17 @@ const LOCK_BYTES = 3_072
 const SHORT_AT = 0.75
 const FREE_AT = 0.7
 
+/** The heap of a node without locks. */
+const OWN_BYTES = 32 * MIB
+
 /** How many locks a node accepts by default. */
 export function locksForHeap(): number {
   return Math.floor((heapBytesMax() * SHORT_AT) / LOCK_BYTES)
+}
+
+/** The bytes for tickets, markers and persistent locks: half of what the node itself leaves. */
+export function backlogForHeap(): number {
+  return Math.floor(Math.max(heapBytesMax() - OWN_BYTES, OWN_BYTES / 4) / 2)
 }
 
 /**

@@ -20,6 +20,7 @@ import { AdminCommands } from './operators/admin-commands.ts'
 import { AdminHandler } from './operators/admin-handler.ts'
 import { createOutbox, type Outbox } from './peers/outbox.ts'
 import { VoterLog } from './reservations/log/voter-log.ts'
+import { OwnRoom } from './reservations/own-room.ts'
 import { PersistentLocks } from './reservations/persistent-locks.ts'
 import { takeReservationCall } from './reservations/reservation-calls.ts'
 import { Restart } from './restart/restart.ts'
@@ -39,6 +40,7 @@ export class NodeParts {
   readonly adminCommands: AdminCommands
   readonly note: ExtensionNote
   readonly routes: Routes
+  readonly room: OwnRoom
   readonly log: VoterLog
   readonly locks: LockLayer
   readonly engine: LockEngine
@@ -71,7 +73,9 @@ export class NodeParts {
     this.note = new ExtensionNote(this.membership, record)
     this.routes = this.#createRoutes()
     this.routes.registry.wasClean = record.hasNote
+    this.room = new OwnRoom(limits.backlogBytes ?? Infinity, this.outbox)
     this.log = new VoterLog({
+      room: this.room,
       self: options.membership.self,
       membership: this.membership,
       outbox: this.outbox,
@@ -241,6 +245,7 @@ export class NodeParts {
         outbox: this.outbox,
         routes: this.routes,
         log: this.log,
+        room: this.room,
         isDiskless: options.isDiskless === true,
         isActing: () => this.isActing && this.restart.saving.phase !== 'writing',
         persistentLocks: () => this.persistentLocks,

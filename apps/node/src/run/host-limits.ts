@@ -2,7 +2,7 @@
 import { defined } from '@holdfast/primitives/internal'
 import { admissionLimits } from '@holdfast/transport-ws'
 import { GATEWAY_LIMITS } from '../gateway/gateway.ts'
-import { locksForHeap } from '../host/memory.ts'
+import { backlogForHeap, locksForHeap } from '../host/memory.ts'
 import { NODE_LIMITS } from '../machine/model/options.ts'
 import type { NodeOptions } from '../options/options.ts'
 
@@ -10,7 +10,7 @@ import type { NodeOptions } from '../options/options.ts'
 const NEW_SHARE = 0.6
 
 type Limits = NonNullable<NodeOptions['limits']> &
-  Readonly<Record<'sessionsMax' | 'channelsMax' | 'locksInMemory', number>>
+  Readonly<Record<'sessionsMax' | 'channelsMax' | 'locksInMemory' | 'backlogBytes', number>>
 
 /** In the result `sessionsMax` refuses new clients, and `channelsMax` refuses all. */
 export function hostLimits({ limits = {}, transport }: NodeOptions): Limits {
@@ -19,5 +19,11 @@ export function hostLimits({ limits = {}, transport }: NodeOptions): Limits {
   // Another transport may take more clients than the default one.
   const channelsMax = Math.max(admissionLimits().clientsMax, transport ? 2 * wanted : 0)
   const sessionsMax = Math.min(wanted, Math.floor(channelsMax * NEW_SHARE))
-  return { ...limits, sessionsMax, channelsMax, locksInMemory: locksForHeap() }
+  return {
+    ...limits,
+    sessionsMax,
+    channelsMax,
+    locksInMemory: locksForHeap(),
+    backlogBytes: backlogForHeap(),
+  }
 }

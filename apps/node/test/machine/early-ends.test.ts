@@ -177,7 +177,7 @@ test('a ticket that was saved as an orphan joins the log, and a crash does not r
 test('the tickets that 0.4.0 has saved move to the log, and a crash revives none', () => {
   const { cluster } = saved()
   const { reservations: log, ...record } = Object(cluster.records.get('n1'))
-  const reservations = replay(log.batches)
+  const reservations = [...replay(log.batches).next().value.values()]
   const view = { ...record.view, protocol: 2 }
   restart(cluster, {
     record: { ...record, view, saved: { ...record.saved, format: 4, reservations } },

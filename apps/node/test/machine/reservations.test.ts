@@ -1,8 +1,10 @@
 /** The commit rules of the primary, with two members and a store. */
 import { expect, test } from 'vitest'
 import { Primary } from '../../src/machine/reservations/primary.ts'
-import { Quota } from '../../src/machine/reservations/quota.ts'
+import { MEMORY_MAX, Quota } from '../../src/machine/reservations/quota.ts'
 import { Replica } from '../../src/machine/reservations/replica.ts'
+
+const ROOM = { memory: MEMORY_MAX, capacity: Infinity }
 
 function setUp() {
   const [blocking, answers] = [new Set(), []]
@@ -12,8 +14,7 @@ function setUp() {
   })
   const view = { members: [{ id: 1 }, { id: 2 }], store: {} }
   const primary = new Primary(view, replica, (change, now) => replica.apply(change, now))
-  const serve = (request) =>
-    primary.serve(request, Number.POSITIVE_INFINITY, (outcome) => answers.push(outcome), 0)
+  const serve = (request) => primary.serve(request, ROOM, (outcome) => answers.push(outcome), 0)
   const ack = (from, stored = replica.serial) =>
     primary.onAck(from, { applied: replica.serial, stored }, 0)
   const settle = () => [1, 2, 1, 2].map((from) => ack(from))
@@ -55,7 +56,7 @@ test('a lockspace that has used its room leaves room for its markers, and for 25
     const text = JSON.stringify({ space, name: 'n'.repeat(length), mode: 'EX' })
     const item = { id: 'i'.repeat(24), text, forMs: 600_000, mayReappear }
     let count = 0
-    for (; quota.admits(item, Number.POSITIVE_INFINITY); count += 1) quota.count(item, 1)
+    for (; quota.admits(item, ROOM); count += 1) quota.count(item, 1)
     return count
   }
   expect(fill('a"', false, 255)).toBeGreaterThan(25_000)

@@ -10,20 +10,28 @@ import { Reader } from '../../src/machine/reservations/log/reader.ts'
 
 const item = (id, mayReappear = false) => ({ id, text: `ü\n${id}`, forMs: 1_000, mayReappear })
 const batch = (...changes) => ({ atMs: 0, changes })
+const timing = { heartbeatMs: 500 }
 const term = (epoch) => ({ cluster: 'c', epoch })
+
+function finish(steps) {
+  for (;;) {
+    const { done, value } = steps.next(0)
+    if (done) return value
+  }
+}
 
 test('a TTL counts up to the last batch', () => {
   const batches = [batch(item('a'), item('b')), { atMs: 601, changes: ['b', item('c')] }]
-  expect(replay(batches)).toEqual([{ ...item('a'), forMs: 400 }, item('c')])
+  expect([...finish(replay(batches)).values()]).toEqual([{ ...item('a'), forMs: 400 }, item('c')])
 })
 
 describe('a voter', () => {
   function voter(log) {
     const disk = { log, is: () => true, writeLog: (next) => Object.assign(disk, { log: next }) }
     const replies = []
-    const follower = new Follower(disk, (_, reply) => replies.push(reply))
+    const follower = new Follower(disk, (_, reply) => replies.push(reply), { memory: 1 })
     const ask = (request) => {
-      follower.receive('n1', { disk: 'd', replyTo: '', from: 0, ...request })
+      follower.receive('n1', { disk: 'd', replyTo: '', from: 0, ...request }, 0)
       follower.flush(0)
     }
     const append = (epoch, batches, more) =>
@@ -65,11 +73,11 @@ describe('a voter', () => {
 
 test('a forced cluster takes the markers of the old one, and no ticket', () => {
   const voters = [{ node: 'n1', storageId: 'd', votes: 1 }]
-  const reader = new Reader({ clusterId: 'new', epoch: 9, replaces: ['c'], voters }, 0)
+  const reader = new Reader({ clusterId: 'new', epoch: 9, replaces: ['c'], voters, timing }, 0)
   const batches = [batch(item('ticket'), item('marker', true))]
   const log = { ...term(3), generation: 1 }
   reader.onPage({ cluster: 'new', epoch: 9, disk: 'd', log, length: 1, from: 0, batches }, 0)
-  expect([reader.awaited(), reader.items()]).toEqual([undefined, [item('marker', true)]])
+  expect([reader.awaited(), finish(reader.items())]).toEqual([undefined, [item('marker', true)]])
 })
 
 describe('the file', () => {

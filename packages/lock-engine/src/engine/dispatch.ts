@@ -75,11 +75,11 @@ function onDirectoryAnswer(
 }
 
 /**
- * Call this after a request for a name that this node does not master. The entry of the name may be out of date, so
+ * Call this for a name that this node does not master, as after a request for it. The entry of the name may be out of date, so
  * this node sends `retire` to the directory node. The node sends nothing while a transfer or its own lookup may still
  * make it the master.
  */
-function correctDirectory(tables: LockTables, key: ResourceKey): void {
+export function correctDirectory(tables: LockTables, key: ResourceKey): void {
   if (!tables.isOpen || tables.holders.isLookedUp(key)) return
   tables.send(tables.directoryOf(key), { kind: 'retire', key, counter: 0 })
 }

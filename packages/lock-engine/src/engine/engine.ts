@@ -367,7 +367,7 @@ class Engine implements LockEngine {
 
   isOrphan(session: number, lock: number): boolean {
     if (session === reservedSession)
-      return this.#tables.masters.placeholders.mastered().some((one) => one.lock === lock)
+      return this.#tables.masters.placeholders.byId.values().some((one) => one.lock === lock)
     return this.#tables.holders.registry.orphanOf(session, lock) !== undefined
   }
 
@@ -399,8 +399,10 @@ class Engine implements LockEngine {
   }
 
   countOrphans(): number {
-    const { holders, masters } = this.#tables
-    return holders.registry.orphans.size + masters.placeholders.tally.total
+    const { holders, masters, view } = this.#tables
+    const { tally, ticketsAndMarkers } = masters.placeholders
+    const isFirst = view.members[0]?.id === view.self
+    return holders.registry.orphans.size + tally.total + (isFirst ? ticketsAndMarkers : 0)
   }
 
   placeOf(session: number, lock: number): LockSummary | undefined {

@@ -290,7 +290,7 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
   countsOf(session: number): SessionCounts
   /** The same for operators: without the locks that only serve a recipe, such as a semaphore's permits. */
   usageOf(session: number): SessionCounts
-  /** How many locks without a session this node keeps: orphans, hand-over tickets and `runOnce` markers. */
+  /** How many orphans this node keeps. The first member adds all tickets and markers, so the sum over all members has each once. */
   countOrphans(): number
   /** The lockspace and the granted mode of a session's lock. `undefined` when the session has no such lock. */
   placeOf(session: number, lock: number): LockSummary | undefined

@@ -2,11 +2,15 @@
 import type { Instant } from '@holdfast/primitives'
 import { defined } from '@holdfast/primitives/internal'
 import type { HeldLock } from '../holder/lock.ts'
+import { placeholderOf } from '../master/placeholders.ts'
+import { Reserved } from '../master/reserved.ts'
+import { type MasterCopy, Tree } from '../master/resource.ts'
 import { flag, has } from '../model/flags.ts'
 import { priorityDefault } from '../model/limits.ts'
+import { reservedSession } from '../model/lock-id.ts'
 import { type LockMode, rankOf } from '../model/lock-mode.ts'
 import { isMarker, type LockBacking } from '../model/reservation.ts'
-import { keyOfPath, nameOf, type ResourceKey, rootOf } from '../model/resource-key.ts'
+import { keyOfPath, nameOf, type ResourceKey, rootOf, spaceOf } from '../model/resource-key.ts'
 import {
   lockName,
   parseClaim,
@@ -96,7 +100,8 @@ export class ReservedLocks {
   }
 
   spaceOf(id: string): string | undefined {
-    return this.#tables.masters.placeholders.byId.get(id)?.claim.space
+    const reserved = this.#tables.masters.placeholders.byId.get(id)
+    return reserved && spaceOf(reserved.key)
   }
 
   add(id: string, text: string, now: Instant): void {
@@ -104,8 +109,8 @@ export class ReservedLocks {
     const claim = masters.placeholders.byId.has(id) ? undefined : parseClaim(text)
     if (claim === undefined) return
     this.#tables.now = now
-    const key = keyOfPath(claim)
-    masters.placeholders.add({ id, key, text, claim, lock: holders.registry.nextNumber() })
+    const [key, lock, since] = [keyOfPath(claim), holders.registry.nextNumber(), Math.floor(now)]
+    masters.placeholders.add(new Reserved({ id, key, text, lock, since }), claim.backs)
     this.#place(key)
   }
 
@@ -120,15 +125,15 @@ export class ReservedLocks {
     this.#tables.handleOwnMessages()
   }
 
-  /** Masters the reserved names that recovery has left without a master, so that operators see them. */
+  /** Masters the persistent locks' names that recovery has left without a master, so that their orphans are back. */
   *open(): Job {
     const { masters, directory, view } = this.#tables
-    for (const reserved of masters.placeholders.byId.values()) {
-      const key = rootOf(reserved.key)
+    for (const backed of masters.placeholders.backings.keys) {
+      const key = rootOf(backed)
       const counter = masters.trees.get(key) ? undefined : directory.counterOfNew(key)
       if (counter !== undefined)
         directory.index(key, { master: view.self, takenOver: masters.trees.appoint(key, counter) })
-      yield this.#place(reserved.key)
+      yield this.#place(backed)
     }
   }
 
@@ -136,7 +141,36 @@ export class ReservedLocks {
     const { masters, compact } = this.#tables
     compact.expandKey(rootOf(key))
     const tree = masters.trees.treeOf(key)
-    if (tree?.state === 'open') masters.placeholders.place(masters.trees.resourceIn(tree, key))
+    if (tree?.state !== 'open') return
+    const resource = masters.trees.resourceIn(tree, key)
+    masters.placeholders.place(resource)
+    masters.noteIdle(resource)
+  }
+
+  /** True if this node answers for the reservation in a query: as its master, or else as its directory node. */
+  isListedHere(reserved: Reserved): boolean {
+    const { masters, directory } = this.#tables
+    if (reserved.backing) return placeholderOf(reserved) !== undefined
+    const tree = masters.trees.treeOf(reserved.key)
+    return tree ? tree.state !== 'closed' : directory.counterOfNew(reserved.key) !== undefined
+  }
+
+  /** For reports: a placeholder outside the tables for each ticket and marker that has none. `undefined` is a step without one. */
+  *unplaced(key?: ResourceKey): Generator<MasterCopy | undefined, void> {
+    const { masters, view } = this.#tables
+    const { placeholders } = masters
+    for (const one of key === undefined ? placeholders.byId.values() : placeholders.on(key)) {
+      const fields = { key: one.key, takenOver: 0, counter: 0, entryAt: undefined }
+      const isUnplaced = placeholderOf(one) === undefined && this.isListedHere(one)
+      yield isUnplaced ? one.placeOn(new Tree(fields, { last: 0 }).root, view.self) : undefined
+    }
+  }
+
+  /** True for a result of `unplaced` whose reservation has not ended since. */
+  isUnplaced({ resource, session, lock }: MasterCopy): boolean {
+    const all =
+      session === reservedSession ? this.#tables.masters.placeholders.on(resource.key) : []
+    return Iterator.from(all).some((one) => one.lock === lock)
   }
 }
 
@@ -156,7 +190,8 @@ function claimOf(lock: HeldLock, mode: LockMode): ReservedClaim {
   const { key, range, owner, label, priority } = lock
   const { block, sequence, valid } = lock.value
   const excludesWriters = rankOf(mode) > rankOf('CR') && (range ?? owner) === undefined
-  const isCurrent = excludesWriters && valid && block?.sequence === sequence
+  // A lock that does not use the value block still knows when nobody has written it.
+  const bytes = sequence === 0 ? [] : block?.sequence === sequence && block.bytes
   return defined<ReservedClaim>({
     ...nameOf(key),
     mode,
@@ -164,6 +199,6 @@ function claimOf(lock: HeldLock, mode: LockMode): ReservedClaim {
     owner,
     label,
     priority: priority === priorityDefault ? undefined : priority,
-    value: isCurrent ? String.fromCharCode(...block.bytes) : undefined,
+    value: excludesWriters && valid && bytes ? String.fromCharCode(...bytes) : undefined,
   })
 }

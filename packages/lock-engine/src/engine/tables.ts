@@ -126,7 +126,7 @@ export class Tables implements MasterServices, LockTables {
     this.graph = new TablesGraph(this, this.masters, this.holders.registry)
     this.search = new DeadlockSearch(this.graph, this, search)
     this.spaces = new Spaces(this)
-    this.locks = new MasteredLocks(this.masters, this.compact.reader)
+    this.locks = new MasteredLocks(this.masters, this.compact.reader, this.reserved)
     this.queries = new Queries(this, this.locks, this.holders.calls)
     this.holders.openSession(internalSession, 'lockspaces')
   }

@@ -20,6 +20,7 @@ import { visitsPerClaim } from '../reclaim/batch-verdicts.ts'
 import type { Job } from '../services/long-work.ts'
 import { acceptBatch } from '../takeover/compact-arrivals.ts'
 import { changeTo, lostWithoutLeaving } from '../takeover/rule.ts'
+import { correctDirectory } from './dispatch.ts'
 import type { Portion, Rest } from './lock-engine.ts'
 import { noView, type Tables } from './tables.ts'
 
@@ -159,6 +160,8 @@ export class TakeoverSteps {
     yield* takeover.master.open()
     yield* takeover.directory.open()
     yield* this.#tables.reserved.open()
+    for (const key of takeover.master.unretired.splice(0))
+      if (!this.#tables.masters.trees.get(key)) yield correctDirectory(this.#tables, key)
     yield* holders.open()
     yield* spaces.onOpened()
     yield* this.#handleOwnMessages()

@@ -7,6 +7,7 @@ import { modeOf } from '../model/compact-lock.ts'
 import type { LockMode } from '../model/lock-mode.ts'
 import { isStandby } from '../model/recipe-labels.ts'
 import { spaceOf } from '../model/resource-key.ts'
+import type { ListedReservations } from '../queries/mastered-locks.ts'
 import { forEachInSteps, type Job } from '../services/long-work.ts'
 import type { LockTables } from '../takeover/lock-tables.ts'
 
@@ -32,7 +33,12 @@ export interface SpaceCensus extends Pick<Census, 'waiters' | 'waitingSince'> {
 
 const spacesMax = 10_000
 
-export function* takeCensus(tables: LockTables & { readonly compact: CompactLocks }): Job<Census> {
+interface CountedTables extends LockTables {
+  readonly compact: CompactLocks
+  readonly reserved: ListedReservations
+}
+
+export function* takeCensus(tables: CountedTables): Job<Census> {
   const { masters, holders, compact } = tables
   const held = { NL: 0, CR: 0, CW: 0, PR: 0, PW: 0, EX: 0 }
   const census: Census = {
@@ -51,6 +57,7 @@ export function* takeCensus(tables: LockTables & { readonly compact: CompactLock
     })
     yield
   }
+  for (const copy of tables.reserved.unplaced()) yield copy && count(census, copy)
   for (const name of compact.reader.names) {
     census.mastered += 1
     if (compact.reader.isGranted(name)) {

@@ -8,31 +8,10 @@
 import type { ResourceKey } from '../model/resource-key.ts'
 import type { EngineView } from '../model/view.ts'
 import { lockName, type ReservedClaim, textOfRange } from '../protocol/reserved-claim.ts'
+import type { Backing, Reserved } from './reserved.ts'
 import type { MasterCopy, Resource } from './resource.ts'
 import type { Routes } from './routes.ts'
 import { isOrphan, isPlaceholder, isRetained } from './survival.ts'
-
-/** A reservation, as the engine keeps it. */
-export interface Reserved {
-  readonly id: string
-  readonly key: ResourceKey
-  readonly text: string
-  readonly claim: ReservedClaim
-  /** The placeholder's lock number at this node. */
-  readonly lock: number
-  /** Stale once the tree has moved away. */
-  copy?: MasterCopy | undefined
-  redeemer?: MasterCopy
-  backing?: Backing
-}
-
-export interface Backing {
-  /** See `lockName`. */
-  readonly name: string
-  readonly reservations: Set<Reserved>
-  /** The lock, or the one that has adopted it. */
-  lock?: MasterCopy | undefined
-}
 
 /**
  * Divides the backings of a resource at its master, so that a grant pass visits only those that may need a change.
@@ -68,6 +47,10 @@ export class Backings {
 
   constructor(routes: Routes<MasterCopy>) {
     this.#routes = routes
+  }
+
+  get keys(): Iterable<ResourceKey> {
+    return this.#byKey.keys()
   }
 
   has(key: ResourceKey): boolean {

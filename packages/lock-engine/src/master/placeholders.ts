@@ -3,16 +3,14 @@
  * granted copy without a holder's record, which is listed as an orphan.
  *
  * Invariant: a resource has the placeholders of all its reservations before it grants anything. A master
- * creates them from its own list, so they need no transfer.
+ * creates them from its own list, so they need no transfer. A ticket or marker on a name that nobody uses has no
+ * placeholder and needs no master, so it costs a view change nothing.
  *
  * A placeholder may conflict with a granted lock: that of the giver until its unlock, and that of the redeemer
  * until the reservation has ended. No program relies on a placeholder, so that gives no second holder.
  *
  * The reservation of a persistent lock has a placeholder only while that lock is missing: see `backings.ts`.
  */
-import { defined } from '@holdfast/primitives/internal'
-import { flag } from '../model/flags.ts'
-import { reservedSession } from '../model/lock-id.ts'
 import { canWrite, canWriteValue, isCompatible } from '../model/lock-mode.ts'
 import { orphanNotReady } from '../model/orphan-not-ready.ts'
 import { overlaps } from '../model/range.ts'
@@ -20,28 +18,32 @@ import { endedByClient } from '../model/reservation.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
 import { emptyValue, invalidated, written } from '../model/value-block.ts'
 import { inheritsMax } from '../protocol/lock-messages.ts'
-import { bytesOf, rangeOf } from '../protocol/reserved-claim.ts'
-import { type Backing, Backings, type Reserved } from './backings.ts'
+import { bytesOf, needsResource } from '../protocol/reserved-claim.ts'
+import { Backings } from './backings.ts'
 import { haveSameOwner } from './claims.ts'
 import { deny, lacksToken, nextToken, pass } from './granting.ts'
 import type { MasterServices } from './master-services.ts'
-import { newCopy } from './new-copy.ts'
 import { grantInPlaceOf } from './operations.ts'
 import { anybody, wantedBy } from './orphans.ts'
+import { type Backing, Reserved } from './reserved.ts'
 import type { MasterCopy, Resource, Tree } from './resource.ts'
 import type { Routes } from './routes.ts'
 import { isOrphan, isPlaceholder, noteSurvival } from './survival.ts'
 import { Tally } from './tally.ts'
+
+/** More placeholders than these stay on an unused resource, because each request would have to make them again. */
+const REMADE_MAX = 8
 
 export class Placeholders {
   readonly byId: Map<string, Reserved> = new Map()
   /** The reservations that this node wants the cluster to end. They can no longer be redeemed here. */
   readonly unwanted: Set<string> = new Set()
   readonly backings: Backings
-  /** Counts the placeholders in the trees that this node masters. */
+  /** Counts the placeholders of persistent locks in the trees that this node masters. */
   readonly tally: Tally<Tree> = new Tally()
   /** The tickets and markers. */
-  readonly #byKey = new Map<ResourceKey, Set<Reserved>>()
+  readonly #byKey = new Map<ResourceKey, Reserved | Set<Reserved>>()
+  #backingCount = 0
   readonly #master: MasterServices
 
   constructor(master: MasterServices, routes: Routes<MasterCopy>) {
@@ -53,28 +55,49 @@ export class Placeholders {
     return (this.#byKey.size > 0 && this.#byKey.has(key)) || this.backings.has(key)
   }
 
-  add(reserved: Reserved): void {
-    const { id, key, claim } = reserved
-    if (claim.backs !== undefined)
-      reserved.backing = this.backings.add(claim.backs, reserved, this.#master.view)
-    else this.#byKey.set(key, (this.#byKey.get(key) ?? new Set()).add(reserved))
+  get ticketsAndMarkers(): number {
+    return this.byId.size - this.#backingCount
+  }
+
+  /** The tickets and markers on a resource. */
+  on(key: ResourceKey): Iterable<Reserved> {
+    const found = this.#byKey.get(key) ?? []
+    return found instanceof Reserved ? [found] : found
+  }
+
+  /** `backs`: that of its claim. */
+  add(reserved: Reserved, backs: string | undefined): void {
+    const { id, key } = reserved
+    const found = this.#byKey.get(key)
     this.byId.set(id, reserved)
+    if (backs !== undefined) {
+      reserved.backing = this.backings.add(backs, reserved, this.#master.view)
+      this.#backingCount += 1
+    } else if (found instanceof Set) found.add(reserved)
+    else this.#byKey.set(key, found ? new Set([found, reserved]) : reserved)
+  }
+
+  #forget(reserved: Reserved): void {
+    const { id, key, backing } = reserved
+    const found = this.#byKey.get(key)
+    this.byId.delete(id)
+    this.unwanted.delete(id)
+    if (backing !== undefined) {
+      this.backings.remove(backing, reserved)
+      this.#backingCount -= 1
+    } else if (found instanceof Set && found.size > 1) found.delete(reserved)
+    else this.#byKey.delete(key)
   }
 
   /** Returns the resource, if this node masters it. */
   remove(reserved: Reserved, isAbandoned: boolean): Resource | undefined {
-    const { id, key, claim } = reserved
-    this.byId.delete(id)
-    this.unwanted.delete(id)
-    this.#byKey.get(key)?.delete(reserved)
-    if (this.#byKey.get(key)?.size === 0) this.#byKey.delete(key)
-    if (reserved.backing !== undefined) this.backings.remove(reserved.backing, reserved)
+    this.#forget(reserved)
     const copy = placeholderOf(reserved)
     this.#assign(reserved, undefined)
     if (copy === undefined) return undefined
     const { resource } = copy
     resource.end(copy)
-    if (isAbandoned && canWriteValue(claim.mode) && !isHeld(copy))
+    if (isAbandoned && canWriteValue(reserved.claim.mode) && !isHeld(copy))
       resource.value = invalidated(resource.value)
     pass(this.#master, resource, [copy.range])
     return resource
@@ -83,11 +106,31 @@ export class Placeholders {
   /** Creates the placeholders that an open resource lacks. */
   place(resource: Resource): void {
     if (!this.has(resource.key)) return
-    for (const reserved of this.#byKey.get(resource.key) ?? []) {
+    for (const reserved of this.on(resource.key)) {
       if (reserved.copy?.resource !== resource)
         this.#assign(reserved, this.#create(resource, reserved))
     }
     if (this.settle(resource)) this.#master.passAgain(resource, [undefined])
+  }
+
+  /**
+   * Removes the placeholders of a resource that has nothing else, so that its tree can retire. `place` makes them again
+   * before the next request. The value block goes too, so it must be empty, and `redeem` must be able to restore that.
+   */
+  clearIfUnused(resource: Resource): void {
+    const { key, size, tree, value } = resource
+    if (size === 0 || size > REMADE_MAX || !this.#byKey.has(key)) return
+    const all = [...this.on(key)]
+    if (size !== all.length || value.bytes.length > 0 || this.backings.has(key)) return
+    const mayGo = ({ copy, claim }: Reserved): boolean =>
+      copy?.resource === resource &&
+      !needsResource(claim) &&
+      (!value.valid || (claim.value ?? claim.range) !== undefined)
+    if (tree.state !== 'open' || resource.unlocking !== undefined || !all.every(mayGo)) return
+    for (const reserved of all) {
+      resource.end(reserved.copy as MasterCopy)
+      reserved.copy = reserved.redeemer = undefined
+    }
   }
 
   /** Gives each backing whose lock is missing one placeholder. Returns true if it has removed one. */
@@ -115,8 +158,8 @@ export class Placeholders {
   }
 
   #assign(reserved: Reserved, copy: MasterCopy | undefined): void {
-    if (reserved.copy !== undefined) this.tally.remove(reserved.copy.resource.tree)
-    if (copy !== undefined) this.tally.add(copy.resource.tree)
+    if (reserved.backing && reserved.copy) this.tally.remove(reserved.copy.resource.tree)
+    if (reserved.backing && copy) this.tally.add(copy.resource.tree)
     reserved.copy = copy
   }
 
@@ -147,27 +190,10 @@ export class Placeholders {
     for (const { id } of reservations) this.unwanted.add(id)
   }
 
-  #create(resource: Resource, { lock, claim }: Reserved): MasterCopy {
-    const { view, now } = this.#master
-    // An earlier master has died with the value block.
+  #create(resource: Resource, reserved: Reserved): MasterCopy {
+    // An earlier master may have died with the value block. `redeem` restores it from the claim.
     if (resource.isEmpty && resource.value === emptyValue) resource.value = invalidated(emptyValue)
-    const { owner, label, priority, backs } = claim
-    const flags = (owner === undefined ? flag.alone : 0) | (backs ? flag.persistent : 0)
-    const names = { lock, ask: 1, session: reservedSession, sessionLock: lock }
-    const fields = defined<Parameters<typeof newCopy>[2]>({
-      ...names,
-      flags,
-      owner,
-      label,
-      priority,
-    })
-    const copy = newCopy(resource, view.self, fields, now)
-    copy.queue = 'granted'
-    copy.granted = claim.mode
-    copy.range = rangeOf(claim)
-    noteSurvival(copy, { orphan: true })
-    resource.insert(copy)
-    return copy
+    return reserved.placeOn(resource, this.#master.view.self)
   }
 
   /** The reservation that an adoption asks for, if it can be redeemed. */
@@ -213,14 +239,10 @@ export class Placeholders {
     return reserved.redeemer
   }
 
-  /** The reservations on the resources that this node masters. */
-  mastered(): readonly Reserved[] {
-    return [...this.byId.values()].filter((one) => placeholderOf(one) !== undefined)
-  }
-
-  /** Asks to end the chosen ones of `mastered`, and returns how many are new. */
+  /** Asks to end the chosen reservations, and returns how many are new. */
   purge(isChosen: (reserved: Reserved) => boolean): number {
-    const chosen = this.mastered().filter((one) => isChosen(one) && !this.unwanted.has(one.id))
+    const isNew = (one: Reserved): boolean => isChosen(one) && !this.unwanted.has(one.id)
+    const chosen = this.byId.values().filter(isNew).toArray()
     for (const one of chosen) this.#abandon(one.backing?.reservations ?? [one])
     return chosen.length
   }
@@ -238,7 +260,7 @@ export class Placeholders {
 }
 
 /** A dropped tree is closed. */
-function placeholderOf({ copy }: Reserved): MasterCopy | undefined {
+export function placeholderOf({ copy }: Reserved): MasterCopy | undefined {
   return copy?.resource.tree.state === 'open' ? copy : undefined
 }
 

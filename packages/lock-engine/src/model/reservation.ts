@@ -7,9 +7,11 @@ import type { Millis } from '@holdfast/primitives'
 import { type Check, hasShape, isText, isUint } from '@holdfast/primitives/internal'
 import { nameOf, type ResourceKey } from './resource-key.ts'
 
+export const markerSuffix = '/ran'
+
 /** True for a marker of `runOnce`, be it a reservation or an orphan: a range on the name `JOB/ran`. No purge takes it. */
 export function isMarker(key: ResourceKey, range: unknown): boolean {
-  return range !== undefined && nameOf(key).name.endsWith('/ran')
+  return range !== undefined && nameOf(key).name.endsWith(markerSuffix)
 }
 
 /** What a ticket says of its reservation. */

@@ -22,7 +22,7 @@ export function keyBelow(parent: ResourceKey, name: string): ResourceKey {
 
 /** The key of a resource as a report names it. */
 export function keyOfPath({ space, path = [], name }: ResourceName): ResourceKey {
-  return encoded(space) + [...path, name].map(encoded).join('')
+  return [space, ...path, name].map(encoded).join('')
 }
 
 function encoded(name: string): string {

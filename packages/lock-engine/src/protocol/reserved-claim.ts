@@ -2,8 +2,9 @@
 import type { NodeId } from '@holdfast/primitives'
 import { hasShape, isListOf, isText } from '@holdfast/primitives/internal'
 import { levelsMax, nameBytesMax, valueBytesMax } from '../model/limits.ts'
-import type { LockMode } from '../model/lock-mode.ts'
+import { canWriteValue, type LockMode } from '../model/lock-mode.ts'
 import type { LockRange } from '../model/messages.ts'
+import { markerSuffix } from '../model/reservation.ts'
 import type { Route } from '../model/route.ts'
 import type { EngineView } from '../model/view.ts'
 import { isLabel, isLockName, isMode, isOwner, isPriority } from './lock-messages.ts'
@@ -46,6 +47,16 @@ export function parseClaim(text: string): ReservedClaim | undefined {
   } catch {
     return undefined
   }
+}
+
+/**
+ * False if the reservation needs no resource at a master while nobody uses the name: a marker, or a ticket that keeps all
+ * writers out and has no value to show to readers.
+ */
+export function needsResource({ name, mode, range, owner, value, backs }: ReservedClaim): boolean {
+  if (backs !== undefined) return true
+  if (range !== undefined) return !name.endsWith(markerSuffix)
+  return !canWriteValue(mode) || owner !== undefined || Boolean(value)
 }
 
 export function rangeOf({ range }: ReservedClaim): LockRange | undefined {

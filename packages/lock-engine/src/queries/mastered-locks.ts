@@ -2,19 +2,29 @@ import type { CompactReader } from '../compact/compact-reader.ts'
 import { blockersOfRequest } from '../master/blockers.ts'
 import { fewLocks, LockWalk } from '../master/lock-walk.ts'
 import type { MasterTable } from '../master/master-table.ts'
+import type { Reserved } from '../master/reserved.ts'
 import type { MasterCopy, Resource } from '../master/resource.ts'
 import { internalSession } from '../model/lock-id.ts'
 import { hasInName, nameOf, type ResourceKey } from '../model/resource-key.ts'
 import type { QueryFilter } from '../protocol/query-messages.ts'
 import { abridge, isSample } from './abridge.ts'
 
+/** What `engine/reserved-locks.ts` tells of tickets and markers. */
+export interface ListedReservations {
+  isListedHere(reserved: Reserved): boolean
+  unplaced(key?: ResourceKey): Iterable<MasterCopy | undefined>
+  isUnplaced(copy: MasterCopy): boolean
+}
+
 /** Iterates over all locks that this node masters, in full or in compact form. */
 export class MasteredLocks {
   /** The table that has the details of a lock. */
   readonly masters: MasterTable
+  readonly reserved: ListedReservations
   readonly #compact: CompactReader
 
-  constructor(masters: MasterTable, compact: CompactReader) {
+  constructor(masters: MasterTable, compact: CompactReader, reserved: ListedReservations) {
+    this.reserved = reserved
     this.masters = masters
     this.#compact = compact
   }
@@ -23,7 +33,9 @@ export class MasteredLocks {
   findAgain(copy: MasterCopy): MasterCopy | undefined {
     if (isSample(copy)) return copy
     const { placed, resource } = copy
-    return placed && this.masters.trees.isCurrent(resource) ? copy : this.#compact.findAgain(copy)
+    const isThere =
+      placed && (this.masters.trees.isCurrent(resource) || this.reserved.isUnplaced(copy))
+    return isThere ? copy : this.#compact.findAgain(copy)
   }
 
   /**
@@ -46,21 +58,28 @@ export class MasteredLocks {
     walk: LockWalk = new LockWalk(),
   ): Generator<MasterCopy | undefined, void> {
     const { key, below, inTheWayOf } = filter
-    const { trees } = this.masters
-    if (key !== undefined && inTheWayOf !== undefined) {
-      const resource = trees.get(key) ?? this.#compact.copyAt(key)?.resource
-      if (resource !== undefined) yield* blockersOfRequest(resource, inTheWayOf)
-      return
-    }
-    if (key !== undefined) {
-      const resource = trees.get(key)
+    if (key === undefined) {
+      const isSelective = filter.contended === true || filter.search !== undefined
+      yield* isSelective ? this.#findChosen(filter, walk) : this.#findAll(filter, walk)
+      if (filter.contended !== true) yield* this.reserved.unplaced()
+    } else if (inTheWayOf !== undefined) yield* this.#blockersAt(key, inTheWayOf)
+    else {
+      const resource = this.masters.trees.get(key)
       if (resource !== undefined) yield* this.#copiesOn(resource, filter, walk)
       yield this.#compact.copyAt(key)
+      yield* this.reserved.unplaced(key)
       if (below === true) yield* this.#copiesBelow(key, filter, walk)
-      return
     }
-    const isSelective = filter.contended === true || filter.search !== undefined
-    yield* isSelective ? this.#findChosen(filter, walk) : this.#findAll(filter, walk)
+  }
+
+  *#blockersAt(
+    key: ResourceKey,
+    request: NonNullable<QueryFilter['inTheWayOf']>,
+  ): Generator<MasterCopy | undefined, void> {
+    const resource = this.masters.trees.get(key) ?? this.#compact.copyAt(key)?.resource
+    if (resource !== undefined) yield* blockersOfRequest(resource, request)
+    for (const copy of this.reserved.unplaced(key))
+      if (copy !== undefined) yield* blockersOfRequest(copy.resource, request)
   }
 
   *#findAll(filter: QueryFilter, walk: LockWalk): Generator<MasterCopy | undefined, void> {

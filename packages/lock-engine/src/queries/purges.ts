@@ -7,13 +7,15 @@ import type { NodeId } from '@holdfast/primitives'
 import type { HeldLock } from '../holder/lock.ts'
 import type { SessionCalls } from '../holder/session-calls.ts'
 import { isGrantedOrPending } from '../holder/subtree.ts'
-import type { Reserved } from '../master/backings.ts'
 import type { Placeholders } from '../master/placeholders.ts'
+import type { Reserved } from '../master/reserved.ts'
 import { nameBytesMax } from '../model/limits.ts'
 import { type EngineCall, refusalOf } from '../model/messages.ts'
-import { isMarker } from '../model/reservation.ts'
+import { isMarker, markerSuffix } from '../model/reservation.ts'
+import { spaceOf } from '../model/resource-key.ts'
 import type { QueryMessage } from '../protocol/query-messages.ts'
 import type { ClusterView, Services } from '../services/services.ts'
+import type { ListedReservations, MasteredLocks } from './mastered-locks.ts'
 
 export type PurgeCall = Extract<EngineCall, { readonly kind: 'purge' }>
 type PurgeRequest = Extract<QueryMessage, { readonly kind: 'purge-ask' }>
@@ -33,14 +35,16 @@ export class Purges {
   readonly #engine: Services & ClusterView
   readonly #calls: SessionCalls
   readonly #placeholders: Placeholders
+  readonly #reserved: ListedReservations
   readonly #pending = new Map<number, Pending>()
   #lastRequestId = 0
   /** The purged orphans of this node that are not gone yet, and the answers that wait for them. */
   readonly #releasing = new Set<HeldLock>()
   #answers: { readonly to: NodeId; readonly reply: Reply }[] = []
 
-  constructor(engine: Services & ClusterView, calls: SessionCalls, placeholders: Placeholders) {
-    this.#placeholders = placeholders
+  constructor(engine: Services & ClusterView, calls: SessionCalls, locks: MasteredLocks) {
+    this.#placeholders = locks.masters.placeholders
+    this.#reserved = locks.reserved
     this.#engine = engine
     this.#calls = calls
   }
@@ -84,12 +88,18 @@ export class Purges {
   }
 
   onAsk(from: NodeId, { ask, space, everywhere }: PurgeRequest): void {
-    const isChosen = ({ key, claim }: Reserved): boolean =>
-      (space ?? claim.space) === claim.space && !isMarker(key, claim.range)
+    const isChosen = (one: Reserved): boolean =>
+      (space === undefined || space === spaceOf(one.key)) &&
+      !(one.key.endsWith(markerSuffix) && isMarker(one.key, one.claim.range))
+    // A ticket may be between two masters, but it always has one directory node.
+    const isOwn = (one: Reserved): boolean =>
+      everywhere === true && one.backing === undefined
+        ? this.#engine.directoryOf(one.key) === this.#engine.view.self
+        : this.#reserved.isListedHere(one)
     if (everywhere === true) this.#placeholders.purgeBackings(isChosen)
     const { left, count } = this.#calls.purge(space)
     for (const lock of left) this.#releasing.add(lock)
-    const reserved = this.#placeholders.purge(isChosen)
+    const reserved = this.#placeholders.purge((one) => isChosen(one) && isOwn(one))
     this.#answers.push({ to: from, reply: { kind: 'purge-told', ask, count: count + reserved } })
     this.answerIfGone()
   }

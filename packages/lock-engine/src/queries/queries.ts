@@ -31,7 +31,7 @@ export class Queries {
     this.#engine = engine
     this.#responder = new QueryResponder(engine, locks)
     this.#requester = new QueryRequester(engine, this.#names)
-    this.#purges = new Purges(engine, calls, locks.masters.placeholders)
+    this.#purges = new Purges(engine, calls, locks)
   }
 
   install(): void {

@@ -70,7 +70,7 @@ export class Capacity {
   error(locks: number): string | undefined {
     if (locks < this.#locksMax) return undefined
     const why = this.#isShort
-      ? `the memory of this node is short, and ${locks} locks are in it`
+      ? `the memory of this node is short, and it has ${locks} locks beside the cluster's tickets and markers`
       : `this node has ${locks} locks already`
     return `${why}: unlock some, or use another node`
   }

@@ -42,6 +42,8 @@ export class MasterTakeover {
   #finalWrites: FinalWrite[] = []
   /** Their resources. Only a tree on this node takes such a write, so these names cannot be compact (L7). */
   readonly written: Set<ResourceKey> = new Set()
+  /** The reserved names whose `retire` a view change has cut off. With a stale entry, no node would list their tickets. */
+  readonly unretired: ResourceKey[] = []
   /**
    * The view in which this node restores all value blocks of its previous incarnation. A later view may have
    * dropped some.
@@ -120,6 +122,7 @@ export class MasterTakeover {
     if (tree.state === 'retiring') {
       // The name may have another master by now, and this view may move it back here. So the old tree goes at once.
       trees.retired(tree.key)
+      if (this.#table.placeholders.has(tree.key)) this.unretired.push(tree.key)
       return []
     }
     for (const message of early.take(tree)) {

@@ -55,19 +55,22 @@ export interface AttachmentChange {
 /** A member's own copy of the attachment. */
 export interface AttachmentSource extends AttachmentVersion {
   readonly isEmpty: boolean
-  items(now: Instant): readonly AttachedItem[]
+  /** The caller may take many turns to read them, while they change. So it gives a clock. */
+  items(now: () => Instant): Iterable<AttachedItem>
 }
 
 /** A member's access to the attachment in its store. */
 export interface AttachmentPort {
   /** The version in the last acknowledged write of this process, if that had room for all items. */
   stored(): AttachmentVersion | undefined
-  /** Call this after each change of the source. The leader writes it at once. Without `changes`, any item may differ. */
+  /** Call this after each change of the source, and of its era. The leader writes it at once. Without `changes`, any item may differ. */
   update(source: AttachmentSource, now: Instant, changes?: readonly AttachmentChange[]): void
   /** How many bytes of items, as JSON, the store takes from this process. `undefined`: any number. */
   capacity?(): number | undefined
   /** The items in a record of that view or a later one, with the TTL that is left now. `undefined` until such a record has been read. */
-  load(epoch: Epoch, now: Instant): readonly AttachedItem[] | undefined
+  load(epoch: Epoch, now: Instant): Iterable<AttachedItem> | undefined
+  /** How many items an unfinished load has in memory, and the length of their texts. */
+  loaded?(): { readonly count: number; readonly length: number }
 }
 
 /** Validates an item from a peer or from the store. */

@@ -24,6 +24,11 @@ export function allowsLinks(view: Pick<View, 'protocol'> | undefined): boolean {
   return view !== undefined && view.protocol >= 5
 }
 
+/** A member of 0.5.0 expects all reservations in each view, and a voter of that release cannot open a continued log. */
+export function sendsOnlyDifferences({ protocol }: Pick<View, 'protocol'>): boolean {
+  return protocol >= 5
+}
+
 /** True for a stored view from before 0.5.0. Its cluster had no voters' log, backed locks or short outage time. */
 export function isLegacyProtocol({ protocol }: Pick<View, 'protocol'>): boolean {
   return protocol < 4

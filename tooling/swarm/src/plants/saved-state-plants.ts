@@ -80,7 +80,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'purge-takes-markers',
     file: 'packages/lock-engine/src/model/reservation.ts',
-    find: "nameOf(key).name.endsWith('/ran')",
+    find: 'nameOf(key).name.endsWith(markerSuffix)',
     replace: 'false',
     note: 'a purge lets the next machine repeat a job',
     schedule: 'tickets-in-upgrades',

@@ -48,12 +48,13 @@ import {
 } from '@holdfast/recovery'
 import type { Routes } from '@holdfast/recovery/internal'
 import { LINK_LIMITS } from '@holdfast/transport/link'
-import { nameOf, toRecoveryView } from '../model/engine-view.ts'
+import { nameOf, othersStay, toRecoveryView } from '../model/engine-view.ts'
 import type { Outbox } from '../peers/outbox.ts'
 import { CONGESTION_THRESHOLD, PeerLinks } from '../peers/peer-links.ts'
 import { isRouteMessage } from '../peers/route-checks.ts'
 import type { VoterLog } from '../reservations/log/voter-log.ts'
 import { isReservationMessage } from '../reservations/messages.ts'
+import type { OwnRoom } from '../reservations/own-room.ts'
 import type { PersistentLocks } from '../reservations/persistent-locks.ts'
 import { Reservations } from '../reservations/reservations.ts'
 
@@ -84,6 +85,7 @@ export interface LockLayerContext {
   readonly outbox: Outbox
   readonly routes: Routes
   readonly log: VoterLog
+  readonly room: OwnRoom
   readonly isDiskless: boolean
   isActing(): boolean
   persistentLocks(): PersistentLocks
@@ -124,6 +126,7 @@ export class LockLayer {
       ...node,
       engine: this.engine,
       send: (to, message, now) => this.send(to, message, now, message.kind === 'reservation-rows'),
+      takesRows: (to) => this.links.takesBulk(to),
     })
   }
 
@@ -149,6 +152,11 @@ export class LockLayer {
     return (
       this.#takesMessages && !hasTransfers && this.links.congestion < BACKPRESSURE_THRESHOLDS.calls
     )
+  }
+
+  /** Before the state transfer, this member may lack an uncommitted reservation that a persistent lock has to end. */
+  get #backsLocks(): boolean {
+    return this.takesCalls && this.reservations.isCurrent
   }
 
   /** True when the engine accepts calls and all its trees are open. */
@@ -190,6 +198,8 @@ export class LockLayer {
       !membership.mayTakeOver(now)
     )
       return false // N3
+    // V5. A leaving member takes over nothing.
+    if (!this.reservations.isSynced && !othersStay(membership.view, this.#node.self)) return false
     this.#activated = epoch
     this.recovery.handle({ kind: 'view-activated', epoch }, now)
     return true
@@ -205,7 +215,7 @@ export class LockLayer {
       this.#takesMessages ? routes.limit.deadline() : undefined,
       this.#engineDeadline(),
       this.#takesMessages ? this.#reservationsDeadline(now) : undefined,
-      this.takesCalls ? this.#node.persistentLocks().deadline(now) : undefined,
+      this.#backsLocks ? this.#node.persistentLocks().deadline(now) : undefined,
       this.#recoveryDeadline(),
       this.links.deadline(),
     )
@@ -248,9 +258,10 @@ export class LockLayer {
   work(now: Instant): void {
     // The first view may have waited for the store.
     if (!this.reservations.isSynced) this.#installViews(now)
+    if (!this.reservations.isSynced && this.#takesMessages) this.reservations.load(now)
     this.#workBatch(now)
     if (!this.#takesMessages) return
-    if (this.takesCalls) this.#node.persistentLocks().work(now)
+    if (this.#backsLocks) this.#node.persistentLocks().work(now)
     this.reservations.work(now)
     this.routeOutputs(now)
   }
@@ -279,8 +290,10 @@ export class LockLayer {
       this.reservations.onRecoveryMessage(from, message, now)
       this.recovery.handle({ kind: 'received', from, message }, now)
     } else if (isRouteMessage(message)) this.#node.routes.receive(from, epoch, message, now)
-    else if (isReservationMessage(message)) this.reservations.receive(from, epoch, message, now)
-    else if (!this.#node.handleAdminMessage(from, message, now)) {
+    else if (isReservationMessage(message)) {
+      if (message.kind === 'reservation-rows') this.#budgetLeft -= message.rows.length
+      this.reservations.receive(from, epoch, message, now)
+    } else if (!this.#node.handleAdminMessage(from, message, now)) {
       this.engine.handle({ kind: 'received', from, epoch, message }, now)
     }
     return true

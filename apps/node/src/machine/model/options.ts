@@ -36,6 +36,8 @@ export interface NodeLimits {
 export interface HostLimits extends Pick<EngineLimits, 'locksInMemory'> {
   /** How many connections of clients may be open. Default: three times `sessionsMax`, and at least 30,000. */
   readonly channelsMax?: number
+  /** The bytes of heap for tickets, markers and persistent locks. Default: no limit of this node. */
+  readonly backlogBytes?: number
 }
 
 /** What only simulations set, because their clusters bootstrap sooner than real ones. */

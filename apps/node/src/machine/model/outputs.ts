@@ -53,6 +53,8 @@ export type NodeFact =
   | ({ readonly kind: 'locks-restored' } & SavedCounts)
   /** The node takes no call, because only these voters may have the newest tickets, markers and persistent locks. */
   | { readonly kind: 'awaiting-voters'; readonly voters: readonly NodeName[] }
+  /** The node takes no call yet, because it is reading a large backlog of them. */
+  | { readonly kind: 'catching-up'; readonly from: readonly NodeName[]; readonly percent: number }
   | { readonly kind: 'authority-lost' }
   | { readonly kind: 'authority-regained' }
   | { readonly kind: 'membership'; readonly fact: MembershipFact }

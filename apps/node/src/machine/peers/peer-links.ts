@@ -31,6 +31,7 @@ export interface Arrival {
 
 /** A link with this many pending messages is congested. */
 export const CONGESTION_THRESHOLD: number = 8 * LINK_LIMITS.windowMax
+const BULK_WINDOW = 32
 
 interface Entry {
   readonly peer: LinkPeer
@@ -39,6 +40,8 @@ interface Entry {
   pushed: number
   /** The value of `pushed` after each of the last transfers, as many as fit into a window. */
   readonly transfers: Fifo<number>
+  /** The same for its last `BULK_WINDOW` bulk messages. */
+  readonly bulk: Fifo<number>
 }
 
 export class PeerLinks {
@@ -72,7 +75,7 @@ export class PeerLinks {
     for (const peer of peers) {
       if (this.#byIncarnation.has(peer.incarnation)) continue
       const link = createLink({ outboxMax: this.#outboxMax })
-      this.#remember({ peer, link, pushed: 0, transfers: new Fifo() })
+      this.#remember({ peer, link, pushed: 0, transfers: new Fifo(), bulk: new Fifo() })
     }
     for (const entry of this.#byIncarnation.values()) this.#arrived.add(entry)
   }
@@ -84,7 +87,16 @@ export class PeerLinks {
     this.#touched.add(entry)
     if (entry.link.pending >= CONGESTION_THRESHOLD) this.#congested.add(entry)
     entry.pushed += 1
+    if (isBulk) entry.bulk.push(entry.pushed)
+    if (entry.bulk.length > BULK_WINDOW) entry.bulk.drop(1)
     return entry.link.push(this.#installed, message, isBulk)
+  }
+
+  /** False while the peer has a window of unread bulk messages. A further one would only delay the messages behind it. */
+  takesBulk(to: NodeId): boolean {
+    const entry = this.#byId.get(to)
+    if (entry === undefined || entry.bulk.length < BULK_WINDOW) return true
+    return (entry.bulk.first ?? 0) <= entry.pushed - entry.link.pending
   }
 
   /** Counts the last message to this peer as a transfer. */

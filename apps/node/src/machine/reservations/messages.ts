@@ -8,6 +8,7 @@ import {
   isText,
   isUint,
 } from '@holdfast/primitives/internal'
+import { BUCKETS } from './buckets.ts'
 
 /** The `nonce` of an end by expiry or purge. */
 export const ABANDONED = 'abandoned'
@@ -30,10 +31,21 @@ export type Change =
   | { readonly kind: 'reservation-end'; readonly id: string; readonly nonce: string }
   | { readonly kind: 'reservation-drop'; readonly id: string }
 
-/** One row of the primary's snapshot. `nonce` is present while the reservation ends. */
+/** One entry of the primary's list. `nonce` is present while the reservation ends. */
 export interface Row {
   readonly item: AttachedItem
   readonly nonce?: string
+}
+
+/** A part of the state transfer. A whole list, as for a member of 0.5.0, has only `rows`. */
+export interface Rows {
+  readonly kind: 'reservation-rows'
+  readonly rows: readonly Row[]
+  /** The buckets that are complete with this message, and how many are not. */
+  readonly buckets?: readonly number[]
+  readonly left?: number
+  /** What the whole list takes. */
+  readonly memory?: number
 }
 
 /** The serials up to which a member has applied the changes, and has written them to the store. */
@@ -48,7 +60,9 @@ export interface Ack {
 export type ReservationMessage =
   | Request
   | Change
-  | { readonly kind: 'reservation-rows'; readonly rows: readonly Row[] }
+  | { readonly kind: 'reservation-digests'; readonly digests: readonly number[] }
+  | Rows
+  | { readonly kind: 'reservation-room'; readonly memory: number; readonly node: string }
   | Ack
   | { readonly kind: 'reservation-answer'; readonly ask: number; readonly outcome: Outcome }
 
@@ -60,7 +74,12 @@ const isMessage = isOpenUnion<ReservationMessage>({
   'reservation-put': [{ item }, {}],
   'reservation-end': [{ id, nonce }, {}],
   'reservation-drop': [{ id }, {}],
-  'reservation-rows': [{ rows: isListOf(hasShape<Row>({ item }, { nonce }), 1_024) }, {}],
+  'reservation-digests': [{ digests: isListOf(isUint(), BUCKETS) }, {}],
+  'reservation-rows': [
+    { rows: isListOf(hasShape<Row>({ item }, { nonce }), 1_024) },
+    { buckets: isListOf(isUint(BUCKETS), BUCKETS), left: isUint(BUCKETS), memory: isUint() },
+  ],
+  'reservation-room': [{ memory: isUint(), node: isText(64) }, {}],
   'reservation-ack': [{ applied: isUint(), stored: isUint() }, { capacity: isUint() }],
   'reservation-answer': [{ ask, outcome: isOneOf(['done', 'gone', 'retry', 'full']) }, {}],
 })

@@ -2,9 +2,9 @@
 import type { View } from '@holdfast/membership'
 import type { AttachedItem, AttachmentPort } from '@holdfast/membership/internal'
 import type { Instant, NodeId } from '@holdfast/primitives'
-import { Schedule } from '@holdfast/primitives/internal'
 import { ABANDONED, type Ack, type Change, type Outcome, type Request } from './messages.ts'
-import type { Entry, Replica } from './replica.ts'
+import type { Room } from './quota.ts'
+import type { Replica } from './replica.ts'
 
 /** Expiry waits while so many changes are uncommitted, so that it bounds a turn and delays no client for long. */
 const UNCOMMITTED_MAX = 256
@@ -19,7 +19,8 @@ export class Primary {
   #stored: number
   #uncommitted: { readonly serial: number; readonly needsStore: boolean; readonly next: Then }[] =
     []
-  readonly #expiries: Schedule<Entry>
+  /** The ends that an earlier primary has begun. They are finished at once. */
+  readonly #inherited: string[]
 
   /** `broadcast` also applies the change to `replica`. */
   constructor(
@@ -32,31 +33,25 @@ export class Primary {
     this.#broadcast = broadcast
     this.#applied = new Map(view.members.map(({ id }) => [id, 0]))
     this.#stored = (store ?? view.store) === undefined ? Number.POSITIVE_INFINITY : 0
-    this.#expiries = new Schedule((entry) => replica.entries.get(entry.item.id) === entry)
-    // An end that an earlier primary has begun is finished at once.
-    for (const entry of replica.entries.values())
-      this.#expiries.add(entry, entry.nonce === undefined ? entry.endsAt : 0)
+    this.#inherited = [...replica.ending]
   }
 
-  /** `capacity`: how many bytes the store takes. */
-  serve(request: Request, capacity: number, answer: Answer, now: Instant): void {
-    if (request.kind === 'reservation-ask-put') this.#put(request.item, capacity, answer, now)
+  serve(request: Request, room: Room, answer: Answer, now: Instant): void {
+    if (request.kind === 'reservation-ask-put') this.#put(request.item, room, answer, now)
     else this.#end(request.id, request.nonce, answer, now)
   }
 
-  #put(item: AttachedItem, capacity: number, answer: Answer, now: Instant): void {
+  #put(item: AttachedItem, room: Room, answer: Answer, now: Instant): void {
     const { entries, quota } = this.#replica
-    const isNew = !entries.has(item.id)
+    const isNew = entries.get(item.id) === undefined
     // A repeated call must not revive a reservation that has expired since.
     if (this.#replica.nonceOf(item.id) !== undefined) answer('done', now)
-    else if (isNew && !quota.admits(item, capacity)) answer('full', now)
+    else if (isNew && !quota.admits(item, room)) answer('full', now)
     else this.#commit({ kind: 'reservation-put', item }, (at) => answer('done', at), now)
-    const entry = entries.get(item.id)
-    if (isNew && entry !== undefined) this.#expiries.add(entry, entry.endsAt)
   }
 
   #end(id: string, given: string, answer: Answer, now: Instant): void {
-    const nonce = this.#replica.nonceOf(id) ?? (this.#replica.entries.has(id) ? given : undefined)
+    const nonce = this.#replica.nonceOf(id) ?? (this.#replica.entries.get(id) && given)
     const reply: Then = (at) => answer(nonce === given ? 'done' : 'gone', at) // V3
     const drop: Then = (at) => this.#commit({ kind: 'reservation-drop', id }, reply, at)
     // For an unknown id this commits a no-op, by which a client learns that changes can commit.
@@ -86,14 +81,16 @@ export class Primary {
   }
 
   deadline(): Instant | undefined {
-    return this.#uncommitted.length < UNCOMMITTED_MAX ? this.#expiries.next() : undefined
+    const dueAt = this.#inherited.length > 0 ? 0 : this.#replica.entries.dueAt
+    return this.#uncommitted.length < UNCOMMITTED_MAX && dueAt < Infinity ? dueAt : undefined
   }
 
   expire(now: Instant): void {
-    while (this.#uncommitted.length < UNCOMMITTED_MAX) {
-      const due = this.#expiries.takeDue(now)
-      if (due === undefined) return
-      this.#end(due.item.id, ABANDONED, () => undefined, now)
-    }
+    const count = UNCOMMITTED_MAX - this.#uncommitted.length
+    if (count <= 0) return
+    const inherited = this.#inherited.splice(0, count)
+    const due = this.#replica.entries.takeDue(count - inherited.length, now)
+    for (const id of [...inherited, ...due.map((entry) => entry.id)])
+      this.#end(id, ABANDONED, () => undefined, now)
   }
 }

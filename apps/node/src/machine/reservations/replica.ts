@@ -6,24 +6,20 @@ import type {
   AttachmentSource,
 } from '@holdfast/membership/internal'
 import type { Instant } from '@holdfast/primitives'
+import { Buckets, type Entry } from './buckets.ts'
 import { ABANDONED, type Change, type Row } from './messages.ts'
 import { Quota } from './quota.ts'
 
 /** How many dropped reservations keep their nonce, for a client whose answer was lost. */
 const TOMBSTONES_MAX = 16_384
 
-export interface Entry {
-  readonly item: AttachedItem
-  readonly endsAt: Instant
-  /** Set when the reservation begins to end. It blocks others until it is dropped. */
-  nonce: string | undefined
-}
-
 export class Replica implements AttachmentSource {
   era = 0
   serial = 0
   readonly quota: Quota = new Quota()
-  readonly entries: Map<string, Entry> = new Map()
+  readonly entries: Buckets = new Buckets()
+  /** The ids of the entries that have a nonce. */
+  readonly ending: Set<string> = new Set()
   readonly #tombstones = new Map<string, string>()
   /** A new iterator would have to skip the deleted keys each time. */
   readonly #oldest = this.#tombstones.keys()
@@ -42,68 +38,60 @@ export class Replica implements AttachmentSource {
     return this.entries.get(id)?.nonce ?? this.#tombstones.get(id)
   }
 
-  rows(now: Instant): readonly Row[] {
-    return Array.from(this.entries.values(), (entry) => {
-      const [item, { nonce }] = [copyOf(entry, now), entry]
-      return nonce === undefined ? { item } : { item, nonce }
-    })
-  }
-
   /** What belongs into the store. */
-  items(now: Instant): readonly AttachedItem[] {
-    return [...this.entries.values()].filter(isStored).map((entry) => copyOf(entry, now))
+  *items(now: () => Instant): Iterable<AttachedItem> {
+    for (const entry of this.entries.all()) if (isStored(entry)) yield itemOf(entry, now())
   }
 
   /** What the store must learn of a change that has just been applied. */
   toStore(change: Change, now: Instant): readonly AttachmentChange[] {
-    const id = change.kind === 'reservation-put' ? change.item.id : change.id
-    const entry = this.entries.get(id)
     if (change.kind === 'reservation-drop') return []
-    return [{ id, item: entry && isStored(entry) ? copyOf(entry, now) : undefined }]
+    return [this.stateOf(change.kind === 'reservation-put' ? change.item.id : change.id, now)]
   }
 
-  /** Takes a part of a snapshot. */
-  add(rows: readonly Row[], now: Instant): void {
-    for (const { item, nonce } of rows) this.#put(item, now).nonce = nonce
+  stateOf(id: string, now: Instant): AttachmentChange {
+    const entry = this.entries.get(id)
+    return { id, item: entry && isStored(entry) ? itemOf(entry, now) : undefined }
   }
 
-  /** Begins a view with the primary's snapshot. */
-  reset(era: number, rows: readonly Row[], now: Instant): void {
-    this.era = era
-    this.serial = 0
-    this.add(rows, now)
-    if (rows.length === this.entries.size) return
-    const kept = new Set(rows.map(({ item }) => item.id))
-    for (const id of this.entries.keys()) if (!kept.has(id)) this.#drop(id, now)
+  /** Takes a row of the primary. Returns false if this copy had it already. */
+  add({ item, nonce }: Row, now: Instant): boolean {
+    const known = this.entries.get(item.id)
+    const entry = known ?? this.#put(item, now)
+    if (entry.nonce !== nonce) this.#setNonce(entry, nonce)
+    return known === undefined || known.nonce !== nonce
   }
 
   apply(change: Change, now: Instant): void {
     this.serial += 1
-    if (change.kind === 'reservation-put') this.#put(change.item, now)
-    else if (change.kind === 'reservation-drop') this.#drop(change.id, now)
-    else {
-      const entry = this.entries.get(change.id)
-      if (entry !== undefined) entry.nonce = change.nonce
-    }
+    const entry = this.entries.get(change.kind === 'reservation-put' ? change.item.id : change.id)
+    if (entry === undefined) {
+      if (change.kind === 'reservation-put') this.#put(change.item, now)
+    } else if (change.kind === 'reservation-drop') this.drop(entry, now)
+    else if (change.kind === 'reservation-end') this.#setNonce(entry, change.nonce)
   }
 
-  #put(item: AttachedItem, now: Instant): Entry {
-    const known = this.entries.get(item.id)
-    if (known !== undefined) return known
-    const entry = { item, endsAt: now + item.forMs, nonce: undefined }
-    this.entries.set(item.id, entry)
-    this.quota.count(item, 1)
-    this.#engine.add(item.id, item.text, now)
+  #put({ id, text, forMs, mayReappear }: AttachedItem, now: Instant): Entry {
+    const entry = { id, text, forMs, mayReappear, endsAt: now + forMs, nonce: undefined }
+    this.entries.set(entry)
+    this.quota.count(entry, 1)
+    this.#engine.add(id, text, now)
     return entry
   }
 
-  #drop(id: string, now: Instant): void {
-    const entry = this.entries.get(id)
-    if (entry === undefined) return
-    this.entries.delete(id)
-    this.quota.count(entry.item, -1)
-    this.#engine.remove(id, (entry.nonce ?? ABANDONED) === ABANDONED, now)
-    if (entry.nonce !== undefined) this.#tombstones.set(id, entry.nonce)
+  #setNonce(entry: Entry, nonce: string | undefined): void {
+    this.entries.set({ ...entry, nonce })
+    if (nonce === undefined) this.ending.delete(entry.id)
+    else this.ending.add(entry.id)
+  }
+
+  drop(entry: Entry, now: Instant): void {
+    const { id, nonce } = entry
+    this.entries.delete(entry)
+    this.ending.delete(id)
+    this.quota.count(entry, -1)
+    this.#engine.remove(id, (nonce ?? ABANDONED) === ABANDONED, now)
+    if (nonce !== undefined) this.#tombstones.set(id, nonce)
     if (this.#tombstones.size > TOMBSTONES_MAX)
       this.#tombstones.delete(this.#oldest.next().value ?? '')
   }
@@ -114,6 +102,9 @@ function isStored({ nonce }: Entry): boolean {
 }
 
 /** Rounds the TTL up, so that a copy never expires early. */
-function copyOf({ item, endsAt }: Entry, now: Instant): AttachedItem {
-  return { ...item, forMs: Math.min(item.forMs, Math.max(0, Math.ceil(endsAt - now))) }
+export function itemOf(
+  { id, text, forMs, mayReappear, endsAt }: Entry,
+  now: Instant,
+): AttachedItem {
+  return { id, text, forMs: Math.min(forMs, Math.max(0, Math.ceil(endsAt - now))), mayReappear }
 }

@@ -3,6 +3,7 @@ import type { LockEngine } from '@holdfast/lock-engine'
 import type { Membership, View } from '@holdfast/membership'
 import type { AttachedItem, AttachmentPort, ViewMember } from '@holdfast/membership/internal'
 import type { Epoch, Instant, NodeId, NodeName } from '@holdfast/primitives'
+import { CatchUp } from './catch-up.ts'
 import type { VoterLog } from './log/voter-log.ts'
 import {
   ABANDONED,
@@ -11,12 +12,11 @@ import {
   type Outcome,
   type Request,
   type ReservationMessage,
-  type Row,
 } from './messages.ts'
+import type { OwnRoom } from './own-room.ts'
 import { Primary } from './primary.ts'
-import { FULL, NO_DISK } from './quota.ts'
+import { MEMORY_MAX, memoryOf, NO_DISK, type Room, whyFull } from './quota.ts'
 import { Replica } from './replica.ts'
-import { snapshotMessages } from './snapshot.ts'
 
 /** How many reservations of a purge a member asks to end at once. */
 const ENDING_MAX = 256
@@ -26,8 +26,11 @@ interface Context {
   readonly membership: Membership
   readonly engine: LockEngine
   readonly log: VoterLog
+  readonly room: OwnRoom
   readonly isDiskless: boolean
   send(to: NodeId, message: ReservationMessage, now: Instant): void
+  /** False while the link to that member has a full window of rows. */
+  takesRows(to: NodeId): boolean
 }
 
 type OnOutcome = (outcome: Outcome, now: Instant) => void
@@ -37,23 +40,24 @@ interface Round {
   readonly view: View
   readonly self: NodeId
   readonly primaryId: NodeId
-  /** The rows so far, until the snapshot is complete. */
-  snapshot: Row[] | undefined
+  readonly catchUp: CatchUp
   isOpen: boolean
-  /** Present on the primary, once it has recovered. */
+  /** Present on the primary, once it has recovered and has sent all rows. */
   primary?: Primary
   /** The requests that the primary has yet to serve. */
   readonly inbox: [NodeId, Request][]
   acked: Omit<Ack, 'kind'>
   /** The store's capacity for each member, because any of them may come to write it. */
   readonly capacities: Map<NodeId, number>
+  /** The memory of each member that has said so, this one included. */
+  readonly rooms: Map<NodeId, Omit<Room, 'capacity'>>
   readonly asked: Map<number, OnOutcome>
   /** Those of the engine's `unwanted` that the primary has been asked to end. */
   readonly ending: Set<string>
 }
 
 export class Reservations {
-  /** False until this incarnation has its first snapshot (V5). */
+  /** False until this incarnation has had the whole list once (V5). */
   isSynced = false
   readonly #node: Context
   readonly #replica: Replica
@@ -72,6 +76,8 @@ export class Reservations {
   mayInstall(view: View, now: Instant): boolean {
     if (this.isSynced || primaryOf(view)?.node !== this.#node.self) return true
     const store = this.#storeOf(view)
+    const { count = 0, length = 0 } = store?.loaded?.() ?? {}
+    if (!this.#node.room.takes(memoryOf(count, length))) return false
     return store === undefined || store.load(view.epoch, now) !== undefined
   }
 
@@ -86,57 +92,60 @@ export class Reservations {
     const primaryId = primaryOf(view)?.id
     if (self === undefined || primaryId === undefined) return
     for (const onOutcome of this.#round?.asked.values() ?? []) onOutcome('retry', now)
-    const round: Round = {
-      view,
-      self,
-      primaryId,
-      snapshot: [],
+    const store = this.#storeOf(view)
+    const replica = this.#replica
+    const catchUp = new CatchUp({
+      ...{ view, self, primaryId, replica, room: this.#node.room, isJoining: !this.isSynced },
+      send: this.#node.send,
+      takesRows: this.#node.takesRows,
+      onChanged: (changes, at) => this.isSynced && store?.update(replica, at, changes),
+      onCaughtUp: (at) => this.#onCaughtUp(view, at),
+    })
+    this.#store = store
+    this.#round = {
+      ...{ view, self, primaryId, catchUp },
       isOpen: false,
       inbox: [],
       acked: { applied: 0, stored: 0 },
       capacities: new Map(),
+      rooms: new Map(),
       asked: new Map(),
       ending: new Set(),
     }
-    this.#round = round
-    this.#store = this.#storeOf(view)
-    if (self !== primaryId) return
-    const stored = this.isSynced ? undefined : this.#store?.load(view.epoch, now)
-    const rows = stored?.map((item) => ({ item })) ?? this.#replica.rows(now)
-    this.#reset(round, rows, now)
-    for (const part of snapshotMessages(rows)) this.#sendToOthers(round, part, now) // V4
+    this.#announceRoom(this.#round, now)
+    const isLoading = self === primaryId && !this.isSynced
+    catchUp.begin(isLoading ? store?.load(view.epoch, now) : undefined, now)
   }
 
-  /** The primary's `transfers-done` ends its snapshot. */
+  #onCaughtUp({ founded, epoch }: View, now: Instant): void {
+    this.#replica.era = founded + epoch
+    this.#replica.serial = 0
+    this.#store?.update(this.#replica, now, this.isSynced ? [] : undefined)
+    this.isSynced = true
+  }
+
+  /** True when this member's list is that of the installed view's primary. */
+  get isCurrent(): boolean {
+    return this.#round?.catchUp.isCaughtUp === true
+  }
+
+  /** True on a member that gets the list from another. */
+  get isBackup(): boolean {
+    const { view } = this.#node.membership
+    const isMember = view?.members.some(({ node }) => node === this.#node.self) === true
+    return isMember && primaryOf(view)?.node !== this.#node.self
+  }
+
   onRecoveryMessage(from: NodeId, message: unknown, now: Instant): void {
     const { kind, epoch } = message as Record<string, unknown>
     const round = this.#round
-    if (round === undefined || kind !== 'transfers-done' || epoch !== round.view.epoch) return
-    if (from === round.primaryId && round.snapshot) this.#reset(round, round.snapshot, now)
-  }
-
-  #reset(round: Round, rows: readonly Row[], now: Instant): void {
-    round.snapshot = undefined
-    this.isSynced = true
-    this.#replica.reset(round.view.founded + round.view.epoch, rows, now)
-    this.#store?.update(this.#replica, now)
+    if (kind === 'transfers-done' && epoch === round?.view.epoch)
+      round?.catchUp.onTransfersDone(from, now)
   }
 
   /** No master outside the view acts any more. */
   onRecovered(epoch: Epoch): void {
-    const round = this.#round
-    if (round?.view.epoch !== epoch) return
-    round.isOpen = true
-    if (round.self !== round.primaryId) return
-    round.primary = new Primary(
-      round.view,
-      this.#replica,
-      (change, now) => {
-        this.#sendToOthers(round, change, now)
-        this.#apply(change, now)
-      },
-      this.#store,
-    )
+    if (this.#round?.view.epoch === epoch) this.#round.isOpen = true
   }
 
   // --- requests ---------------------------------------------------------------------------------
@@ -151,20 +160,6 @@ export class Reservations {
 
   get count(): number {
     return this.#replica.entries.size
-  }
-
-  /** Whether `put` would find room now. */
-  hasRoomFor(item: AttachedItem): boolean {
-    return this.#replica.quota.admits(item, this.#capacity)
-  }
-
-  /** The message for a reservation that finds no room. */
-  get whyFull(): string {
-    return this.#node.isDiskless ? NO_DISK : FULL
-  }
-
-  get #capacity(): number {
-    return this.#node.isDiskless ? 0 : (this.#store?.capacity?.() ?? Number.POSITIVE_INFINITY)
   }
 
   /** The number of this member's requests without an answer. */
@@ -182,6 +177,35 @@ export class Reservations {
     this.#send(round, round.primaryId, request, now)
   }
 
+  // --- room -------------------------------------------------------------------------------------
+
+  /** Whether `put` would find room now. */
+  hasRoomFor(item: AttachedItem): boolean {
+    return this.#replica.quota.admits(item, this.#room)
+  }
+
+  /** The message for a reservation that finds no room. */
+  get whyFull(): string {
+    return this.#node.isDiskless ? NO_DISK : whyFull(this.#room, this.#replica.quota)
+  }
+
+  get #room(): Room {
+    const { self, isDiskless } = this.#node
+    const { rooms = [], capacities = [] } = this.#round ?? {}
+    const own = isDiskless ? 0 : (this.#store?.capacity?.() ?? Infinity)
+    const least = smallest([{ memory: MEMORY_MAX, node: self }, ...rooms.values()])
+    return { ...least, capacity: Math.min(own, ...capacities.values()) }
+  }
+
+  /** Only the primary hears from witnesses, so it speaks for them. Most nodes have room for any backlog, and say nothing. */
+  #announceRoom(round: Round, now: Instant): void {
+    const { self, room, log } = this.#node
+    const least = smallest([{ memory: room.memory, node: self }, ...log.rooms(round.view)])
+    if (least.memory === (round.rooms.get(round.self)?.memory ?? MEMORY_MAX)) return
+    round.rooms.set(round.self, least)
+    this.#sendToOthers(round, { kind: 'reservation-room', ...least }, now)
+  }
+
   // --- messages ---------------------------------------------------------------------------------
 
   receive(from: NodeId, epoch: Epoch, message: ReservationMessage, now: Instant): void {
@@ -193,20 +217,25 @@ export class Reservations {
         round.inbox.push([from, message])
         break
       case 'reservation-ack':
-        round.capacities.set(from, message.capacity ?? Number.POSITIVE_INFINITY)
+        round.capacities.set(from, message.capacity ?? Infinity)
         round.primary?.onAck(from, message, now)
         break
       case 'reservation-answer':
         round.asked.get(message.ask)?.(message.outcome, now)
         round.asked.delete(message.ask)
         break
+      case 'reservation-room':
+        round.rooms.set(from, { memory: message.memory, node: message.node })
+        break
+      case 'reservation-digests':
+        round.catchUp.onDigests(from, message.digests)
+        break
       case 'reservation-rows':
-        round.snapshot?.push(...message.rows)
-        // A joining node has all to learn, which would take too long for one turn.
-        if (!this.isSynced) this.#replica.add(message.rows, now)
+        round.catchUp.onRows(message, now)
         break
       default:
-        this.#apply(message, now)
+        // A member that is too small has refused the rows.
+        if (round.catchUp.isCaughtUp) this.#apply(message, now)
     }
   }
 
@@ -228,17 +257,26 @@ export class Reservations {
 
   deadline(): Instant | undefined {
     const round = this.#round
+    if (round?.catchUp.hasWork) return 0
     const hasUnwanted =
       round?.isOpen && round.ending.size === 0 && this.#node.engine.reserved.unwanted.size > 0
     return hasUnwanted ? 0 : round?.primary?.deadline()
   }
 
+  /** Call this before each batch of inputs, while the engine takes messages. */
+  load(now: Instant): void {
+    this.#round?.catchUp.load(now)
+  }
+
   /** Call this after each batch of inputs, while the engine takes messages. */
   work(now: Instant): void {
     const round = this.#round
-    if (round === undefined || round.snapshot !== undefined) return
+    if (round === undefined) return
+    this.#announceRoom(round, now)
     if (round.isOpen) this.#endUnwanted(round, now)
-    if (round.primary !== undefined) this.#serve(round, round.primary, now)
+    if (!round.catchUp.isCaughtUp) return
+    round.catchUp.sendRows(now)
+    if (round.isOpen && round.catchUp.hasSentAll) this.#serve(round, now)
     // The primary's own acknowledgement may commit a change, and cause the next one.
     while (this.#acknowledge(round, now));
   }
@@ -252,13 +290,22 @@ export class Reservations {
     }
   }
 
-  #serve(round: Round, primary: Primary, now: Instant): void {
+  #serve(round: Round, now: Instant): void {
+    round.primary ??= this.#createPrimary(round)
     for (const [from, request] of round.inbox.splice(0)) {
       const answer: OnOutcome = (outcome, at) =>
         this.#send(round, from, { kind: 'reservation-answer', ask: request.ask, outcome }, at)
-      primary.serve(request, Math.min(this.#capacity, ...round.capacities.values()), answer, now)
+      round.primary.serve(request, this.#room, answer, now)
     }
-    primary.expire(now)
+    round.primary.expire(now)
+  }
+
+  #createPrimary(round: Round): Primary {
+    const broadcast = (change: Change, now: Instant): void => {
+      this.#sendToOthers(round, change, now)
+      this.#apply(change, now)
+    }
+    return new Primary(round.view, this.#replica, broadcast, this.#store)
   }
 
   #acknowledge(round: Round, now: Instant): boolean {
@@ -277,4 +324,8 @@ export class Reservations {
 /** The longest-standing member. */
 function primaryOf({ members }: View): ViewMember | undefined {
   return members.toSorted((a, b) => a.joined - b.joined || a.id - b.id)[0]
+}
+
+function smallest(rooms: readonly Omit<Room, 'capacity'>[]): Omit<Room, 'capacity'> {
+  return rooms.reduce((least, one) => (one.memory < least.memory ? one : least))
 }

@@ -8,7 +8,7 @@ import {
 } from '../../model/attachment.ts'
 import type { StoreState } from '../store-state.ts'
 import { foundAttachment, isBefore, newest } from './in-record.ts'
-import { dated } from './state.ts'
+import { compareAgain, dated, datedItem } from './state.ts'
 
 export function attachmentPort(state: StoreState): AttachmentPort {
   const { attachment, register, timers } = state
@@ -22,12 +22,17 @@ export function attachmentPort(state: StoreState): AttachmentPort {
     update(source, now, changes) {
       attachment.source = source
       attachment.loading = undefined
-      if (changes?.length !== 0) attachment.wanted = newest(source)
+      if (changes?.length !== 0 || source.era !== attachment.wanted.era)
+        attachment.wanted = newest(source)
       noteChanges(state, changes, now)
       if (attachment.request === undefined && state.leader?.node === state.self.node)
         timers.set('table', now)
     },
     load: (epoch, now) => load(state, epoch, now),
+    loaded() {
+      const { found = [], foundLength = 0 } = attachment.table ?? {}
+      return { count: found.length, length: foundLength }
+    },
     capacity() {
       const isInRecord = !isTableRequired() && attachment.failure !== undefined
       return attachment.support?.hasRows && !isInRecord ? undefined : RECORD_ITEM_BYTES_MAX
@@ -41,14 +46,14 @@ function noteChanges(
   now: Instant,
 ): void {
   if (table === undefined) return
-  if (changes === undefined) table.isCompared = false
-  else if (table.isCompared && support?.hasRows)
+  if (changes === undefined) compareAgain(table)
+  else if ((table.isCompared || table.comparison) && support?.hasRows)
     for (const { id, item } of changes)
-      table.rows.set(id, item && dated([item], clock.dateOf(now))[0])
+      table.rows.set(id, item && datedItem(item, clock.dateOf(now)))
 }
 
 /** Omits no item that is still stored, even if it has expired. A later process with a slower clock would bring it back. */
-function load(state: StoreState, epoch: Epoch, now: Instant): readonly AttachedItem[] | undefined {
+function load(state: StoreState, epoch: Epoch, now: Instant): Iterable<AttachedItem> | undefined {
   const { attachment, register, memory } = state
   const [view, own] = [register.found?.record?.view, memory.view]
   if (view === undefined || view.clusterId !== own?.clusterId || view.epoch < epoch) {
@@ -62,5 +67,5 @@ function load(state: StoreState, epoch: Epoch, now: Instant): readonly AttachedI
     state.timers.set('table', now)
   }
   const loaded = hasTable ? attachment.loading?.items : dated(items, at)
-  return loaded?.map((item) => attachment.clock.aged(item, now))
+  return loaded?.values().map((item) => attachment.clock.aged(item, now))
 }

@@ -48,8 +48,12 @@ export interface OpenTable {
   readonly timeline: string | undefined
   /** While loading: the items read so far, and then those to keep. */
   found: DatedItem[]
-  /** False until the rows have been compared with the whole source. */
+  /** The length of their texts. */
+  foundLength: number
+  /** False until the rows have been compared with the whole source, and a write has followed. */
   isCompared: boolean
+  /** The steps of that comparison, once it has begun. */
+  comparison?: Iterator<void> | undefined
 }
 
 export interface TableRequest {
@@ -69,7 +73,12 @@ export function initialAttachment(now: Instant): AttachmentState {
 }
 
 export function dated(items: readonly AttachedItem[], at: number | undefined): DatedItem[] {
-  return items.map(({ id, text, forMs, mayReappear }) => ({ id, text, forMs, mayReappear, at }))
+  return items.map((item) => datedItem(item, at))
+}
+
+export function datedItem(item: AttachedItem, at: number | undefined): DatedItem {
+  const { id, text, forMs, mayReappear } = item
+  return { id, text, forMs, mayReappear, at }
 }
 
 /** Call this with each answer about the record. */
@@ -82,5 +91,10 @@ export function noteAnswer(
   if (tableSupport !== undefined) attachment.support = tableSupport
   if (timeOfDay === undefined || sentAt === undefined) return
   if (attachment.clock.note(timeOfDay, sentAt, now) && attachment.table)
-    attachment.table.isCompared = false
+    compareAgain(attachment.table)
+}
+
+export function compareAgain(table: OpenTable): void {
+  table.isCompared = false
+  table.comparison = undefined
 }

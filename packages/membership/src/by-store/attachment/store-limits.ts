@@ -13,15 +13,17 @@ export function fitting(
   { attachment, now }: StoreState,
   source: AttachmentSource,
 ): readonly AttachedItem[] {
-  const items = source.items(now)
-  let [count, bytes] = [0, 0]
-  for (const item of items) {
+  const items: AttachedItem[] = []
+  let bytes = 0
+  for (const item of source.items(() => now)) {
     bytes += sizeOfItem(item)
-    if (bytes > RECORD_ITEM_BYTES_MAX) break
-    count += 1
+    if (bytes > RECORD_ITEM_BYTES_MAX) {
+      attachment.truncated = { era: source.era, serial: source.serial }
+      break
+    }
+    items.push(item)
   }
-  if (count < items.length) attachment.truncated = { era: source.era, serial: source.serial }
-  return items.slice(0, count)
+  return items
 }
 
 /** What a store adds to each value for its key and its own fields. */

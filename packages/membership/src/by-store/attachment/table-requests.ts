@@ -17,7 +17,7 @@ import {
   newest,
   ownUnlessOlder,
 } from './in-record.ts'
-import { dated, type OpenTable } from './state.ts'
+import { datedItem, type OpenTable } from './state.ts'
 import { chargeWrite, fitting, writeAllowedAt } from './store-limits.ts'
 
 const PAGE_ROWS = 1_000
@@ -62,7 +62,20 @@ function nextStep(state: StoreState): Step | undefined {
     !isBefore(attachment.inTable, newest(attachment.wanted, found))
   if (isStored || !mayOverwrite(state, view, table, source))
     return readStep(attachment.answeredAt + keepaliveMs(storeTiming(state)), 0, 0) // I5
+  if (isComparing(state, table, source)) return void state.timers.set('table', now)
   return { at: writeAllowedAt(state), operation: () => nextWrite(state, table, source) }
+}
+
+/** Takes one step of the comparison, so that a long list delays no heartbeat. Returns false once that is over. */
+function isComparing(state: StoreState, table: OpenTable, source: AttachmentSource): boolean {
+  const { support, clock } = state.attachment
+  if (table.isCompared || !support?.hasRows) return false
+  table.comparison ??= table.rows.compare(
+    Iterator.from(source.items(() => state.now)).map((item) =>
+      datedItem(item, clock.dateOf(state.now)),
+    ),
+  )
+  return table.comparison.next().done !== true
 }
 
 /** A store that lacks writes may be a copy, so the record's repair comes first. */
@@ -83,7 +96,7 @@ function loadedSource({ attachment: { table, clock } }: StoreState, view: View):
   return {
     ...firstVersionIn(view),
     isEmpty: found.length === 0,
-    items: (now) => found.map((item) => clock.aged(item, now)),
+    items: (now) => found.values().map((item) => clock.aged(item, now())),
   }
 }
 
@@ -105,7 +118,6 @@ function nextWrite(state: StoreState, table: OpenTable, source: AttachmentSource
     now,
   } = state
   const [{ head, stamp: expected }, fence, at] = [table, newest(source), clock.dateOf(now)]
-  if (support?.hasRows && !table.isCompared) table.rows.setAll(dated(source.items(now), at))
   table.isCompared = true
   const rows = table.rows.takeBatch()
   const { slots, checksum, isClean } = table.rows

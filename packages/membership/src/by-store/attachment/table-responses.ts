@@ -70,7 +70,10 @@ function onPage(
   attachment.table = table?.stamp === record?.stamp ? table : undefined
   if (table === undefined || attachment.table === undefined || read.to === 0) return
   const items = table.rows.read(rows, Math.min(read.to, table.head.slots))
-  if (attachment.loading) table.found.push(...items)
+  if (attachment.loading) {
+    table.found.push(...items)
+    table.foundLength = items.reduce((sum, { text }) => sum + text.length, table.foundLength)
+  }
   if (!attachment.support?.hasRows || table.rows.slots >= table.head.slots) onRead(state, table)
 }
 
@@ -107,6 +110,7 @@ function open(
     readAt: state.now,
     timeline,
     found: [],
+    foundLength: 0,
     isCompared: false,
   }
 }

@@ -1,4 +1,5 @@
 /** What a writer knows of the table's rows, and which of them it has yet to write. */
+import { chain } from '@holdfast/primitives/internal'
 import { hashOf } from '../../model/attachment.ts'
 import { parseObject, toAsciiJson } from '../../model/json.ts'
 import { type DatedItem, isDatedItem, type TableRow } from '../../model/table.ts'
@@ -7,11 +8,14 @@ import { SKEW_MAX_MS } from './wall-clock.ts'
 /** etcd allows 128 operations and 1.5 MiB in a transaction. */
 const BATCH_ROWS_MAX = 100
 const BATCH_BYTES_MAX = 128 * 1_024
+const STEP_ROWS = 1_000
 
 interface Row {
   readonly slot: number
   readonly hash: number
   readonly expiry: number
+  /** The last comparison during which its item was set. */
+  comparison: number
 }
 
 export class TableRows {
@@ -19,10 +23,12 @@ export class TableRows {
   checksum = 0
   readonly #byId = new Map<string, Row>()
   #free: number[] = []
-  readonly #dirty = new Map<string, DatedItem | undefined>()
+  readonly #ended = new Set<string>()
+  readonly #changed = new Map<string, DatedItem>()
+  #comparisons = 0
 
   get isClean(): boolean {
-    return this.#dirty.size === 0
+    return this.#ended.size + this.#changed.size === 0
   }
 
   /** Takes the stored rows of the next slots, up to `to`, and returns their items. */
@@ -42,27 +48,40 @@ export class TableRows {
 
   set(id: string, item: DatedItem | undefined): void {
     const row = this.#byId.get(id)
-    const isStored =
-      row && item ? Math.abs(row.expiry - expiryOf(item)) <= SKEW_MAX_MS : !(row ?? item)
-    if (isStored) this.#dirty.delete(id)
-    else this.#dirty.set(id, item)
+    if (row !== undefined) row.comparison = this.#comparisons
+    this.#ended.delete(id)
+    this.#changed.delete(id)
+    if (item === undefined && row !== undefined) this.#ended.add(id)
+    if (item === undefined) return
+    const isStored = row !== undefined && Math.abs(row.expiry - expiryOf(item)) <= SKEW_MAX_MS
+    if (!isStored) this.#changed.set(id, item)
   }
 
-  /** Removals come first, so that new items get their slots. */
-  setAll(items: readonly DatedItem[]): void {
-    this.#dirty.clear()
-    const kept = new Set(items.map(({ id }) => id))
-    for (const id of this.#byId.keys()) if (!kept.has(id)) this.set(id, undefined)
-    for (const item of items) this.set(item.id, item)
+  /** Notes what differs from these items, a part in each step. Meanwhile `set` must get each change, and no write may begin. */
+  *compare(items: Iterable<DatedItem>): Iterator<void> {
+    this.#comparisons += 1
+    this.#changed.clear()
+    let visits = 0
+    for (const item of items) {
+      this.set(item.id, item)
+      if (++visits % STEP_ROWS === 0) yield
+    }
+    for (const [id, { comparison }] of this.#byId) {
+      if (comparison !== this.#comparisons) this.set(id, undefined)
+      if (++visits % STEP_ROWS === 0) yield
+    }
   }
 
   /** The rows of the next write. Discard this object unless the store acknowledges them. */
   takeBatch(): readonly TableRow[] {
     const texts = new Map<number, string>()
     let bytes = 0
-    for (const [id, item] of this.#dirty) {
+    // Removals come first, so that new items get their slots.
+    for (const id of chain(this.#ended.values(), this.#changed.keys())) {
       if (texts.size === BATCH_ROWS_MAX || bytes >= BATCH_BYTES_MAX) break
-      this.#dirty.delete(id)
+      const item = this.#changed.get(id)
+      this.#ended.delete(id)
+      this.#changed.delete(id)
       const slot = this.#vacate(id) ?? this.#free.pop() ?? this.slots++
       const text = item === undefined ? '' : toAsciiJson(item)
       if (item === undefined) this.#free.push(slot)
@@ -76,7 +95,7 @@ export class TableRows {
 
   #fill(slot: number, item: DatedItem, text: string): void {
     const hash = hashOf(text)
-    this.#byId.set(item.id, { slot, hash, expiry: expiryOf(item) })
+    this.#byId.set(item.id, { slot, hash, expiry: expiryOf(item), comparison: 0 })
     this.checksum = (this.checksum ^ hash) >>> 0
   }
 

@@ -1,0 +1,68 @@
+import type { Instant, NodeId } from '@holdfast/primitives'
+import { defined } from '@holdfast/primitives/internal'
+import { flag } from '../model/flags.ts'
+import { reservedSession } from '../model/lock-id.ts'
+import type { ResourceKey } from '../model/resource-key.ts'
+import { type ReservedClaim, rangeOf } from '../protocol/reserved-claim.ts'
+import { newCopy } from './new-copy.ts'
+import type { MasterCopy, Resource } from './resource.ts'
+import { noteSurvival } from './survival.ts'
+
+/** The reservations of one persistent lock: see `backings.ts`. */
+export interface Backing {
+  /** See `lockName`. */
+  readonly name: string
+  readonly reservations: Set<Reserved>
+  /** The lock, or the one that has adopted it. */
+  lock?: MasterCopy | undefined
+}
+
+/** A reservation, as the engine keeps it. Every member has all of them, so it is one small object. */
+export class Reserved {
+  readonly id: string
+  readonly key: ResourceKey
+  readonly text: string
+  /** The placeholder's lock number at this node. */
+  readonly lock: number
+  /** In whole ms. */
+  readonly since: Instant
+  /** The placeholder. Stale once the tree has moved away. */
+  copy: MasterCopy | undefined
+  redeemer: MasterCopy | undefined
+  backing: Backing | undefined
+
+  /** `text` must be a valid claim. */
+  constructor(fields: Pick<Reserved, 'id' | 'key' | 'text' | 'lock' | 'since'>) {
+    this.id = fields.id
+    this.key = fields.key
+    this.text = fields.text
+    this.lock = fields.lock
+    this.since = fields.since
+  }
+
+  get claim(): ReservedClaim {
+    return JSON.parse(this.text)
+  }
+
+  /** Puts a new placeholder on the resource. */
+  placeOn(resource: Resource, holder: NodeId): MasterCopy {
+    const { lock, claim, since } = this
+    const { owner, label, priority, backs } = claim
+    const flags = (owner === undefined ? flag.alone : 0) | (backs ? flag.persistent : 0)
+    const names = { lock, ask: 1, session: reservedSession, sessionLock: lock }
+    const fields = defined<Parameters<typeof newCopy>[2]>({
+      ...names,
+      flags,
+      owner,
+      label,
+      priority,
+    })
+    const copy = newCopy(resource, holder, fields, since)
+    copy.queue = 'granted'
+    copy.granted = claim.mode
+    copy.range = rangeOf(claim)
+    noteSurvival(copy, { orphan: true })
+    resource.insert(copy)
+    return copy
+  }
+}

@@ -206,7 +206,7 @@ class Node<Input, Output, Packet, Subject extends Machine<Input, Output>>
     this.#context.observer.onInput?.(this, input)
     machine.handle(input, this.#lastNow)
     this.#context.observer.onHandled?.(this, input)
-    this.#worksUntil += this.#setup.inputMs
+    this.#worksUntil += this.#setup.inputMs + (this.#context.program.extraInputMs?.(machine) ?? 0)
   }
 
   /** Begins a turn as soon as the process is free. */

@@ -45,6 +45,8 @@ export interface Program<Input, Output, Packet, Subject extends Machine<Input, O
    * Default 0.
    */
   portionMs?(machine: Subject): number
+  /** How much longer than usual the last input has taken, in virtual ms. Default 0. */
+  extraInputMs?(machine: Subject): number
   /** How inputs are scheduled when they arrive faster than the process handles them. Default: FIFO. */
   readonly lanes?: LaneRules<Input>
   /** The inputs that a packet becomes. Empty when the node drops the packet, like a bad frame. */

@@ -1,10 +1,10 @@
 /** The commit rules of the primary, with two members and a store. */
 import { expect, test } from 'vitest'
 import { Primary } from '../../src/machine/reservations/primary.ts'
-import { MEMORY_MAX, Quota } from '../../src/machine/reservations/quota.ts'
+import { Quota } from '../../src/machine/reservations/quota.ts'
 import { Replica } from '../../src/machine/reservations/replica.ts'
 
-const ROOM = { memory: MEMORY_MAX, capacity: Infinity }
+const ROOM = { memory: Infinity, capacity: Infinity }
 
 function setUp() {
   const [blocking, answers] = [new Set(), []]
@@ -56,7 +56,7 @@ test('a lockspace that has used its room leaves room for its markers, and for 25
     const text = JSON.stringify({ space, name: 'n'.repeat(length), mode: 'EX' })
     const item = { id: 'i'.repeat(24), text, forMs: 600_000, mayReappear }
     let count = 0
-    for (; quota.admits(item, ROOM); count += 1) quota.count(item, 1)
+    for (; !quota.refusal(item, ROOM); count += 1) quota.count(item, 1)
     return count
   }
   expect(fill('a"', false, 255)).toBeGreaterThan(25_000)

@@ -1,4 +1,5 @@
 import { agentPlants } from './agent-plants.ts'
+import { backlogPlants } from './backlog-plants.ts'
 import { callPlants } from './call-plants.ts'
 import { clientPlants } from './client-plants.ts'
 import { clockPlants } from './clock-plants.ts'
@@ -63,7 +64,7 @@ const groups: Readonly<Record<string, readonly Bug[]>> = {
   timeout: timeoutPlants,
   library: libraryPlants,
   links: linkPlants,
-  tickets: [...ticketPlants, ...reservationPlants, ...savedStatePlants],
+  tickets: [...ticketPlants, ...reservationPlants, ...savedStatePlants, ...backlogPlants],
   rights: rightsPlants,
   agents: agentPlants,
 }

@@ -58,6 +58,7 @@ import { supportComesLate } from './leases/support-comes-late.ts'
 import { supportGoesAstray } from './leases/support-goes-astray.ts'
 import { tieBreakerMoves } from './leases/tie-breaker-moves.ts'
 import { witnessRestarts } from './leases/witness-restarts.ts'
+import { backlogs } from './load/backlogs.ts'
 import { eagerClient } from './load/eager-client.ts'
 import { greedyClient } from './load/greedy-client.ts'
 import { namesComeAndGo } from './load/names-come-and-go.ts'
@@ -258,6 +259,7 @@ export const byNameOnly: readonly Schedule[] = [
   lateFirstLease,
   noteOutlastsAFailover,
   ...olderFailoverRaces,
+  ...backlogs,
 ]
 
 const all = [...schedules, ...forPrograms, ...byNameOnly]

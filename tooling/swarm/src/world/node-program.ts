@@ -54,7 +54,7 @@ export function createNodeProgram(
         // Another cluster has used the port, and left its restart file.
         markedAt: options.sharesPort && random.fork('port').chance(1, 4) ? 1e12 : undefined,
         idOf,
-        limits: limitsOf(options, random),
+        limits: { ...limitsOf(options, random), ...heapOf(options, node) },
         engineLimits: {
           portion: options.portion,
           tokensPerView: options.tokensPerView,
@@ -74,6 +74,7 @@ export function createNodeProgram(
     tick: () => ({ kind: 'tick' }),
     // So views, calls and crashes come in the middle of a step of recovery, as they do with millions of locks.
     portionMs: ({ recovery }) => (recovery.deadline() !== undefined ? options.timerLateMs : 0),
+    ...(options.entryMs !== undefined && { extraInputMs: timeForEntries(options.entryMs) }),
     lanes: nodeLanes,
     received(from, carried, node) {
       addresses.heard(node, from)
@@ -105,6 +106,19 @@ function limitsOf(
 ): SwarmOptions['nodeLimits'] {
   const factor = leasesDiffer ? random.fork('lease').pick([0.5, 1, 2]) : 1
   return { ...nodeLimits, sessionLeaseMs: nodeLimits.sessionLeaseMs * factor }
+}
+
+function heapOf({ smallHeap }: SwarmOptions, node: NodeName): { backlogBytes?: number } {
+  return smallHeap?.node === node ? { backlogBytes: smallHeap.backlogBytes } : {}
+}
+
+function timeForEntries(entryMs: number): (machine: NodeMachine) => number {
+  const counts = new WeakMap<NodeMachine, number>()
+  return (machine) => {
+    const changed = Math.abs(machine.reservationCount - (counts.get(machine) ?? 0))
+    counts.set(machine, machine.reservationCount)
+    return changed * entryMs
+  }
 }
 
 /** The options that tell a node who and where it is. */

@@ -105,6 +105,10 @@ export interface SwarmOptions {
   readonly portion: number
   /** How many locks a node accepts. Default: more than any world takes. */
   readonly locksMax?: number
+  /** How long a node needs to add or remove one reservation. Default 0. */
+  readonly entryMs?: Millis
+  /** The heap that the node of this name has for reservations. Default: any. */
+  readonly smallHeap?: { readonly node: NodeName; readonly backlogBytes: number }
   /** How long a master keeps a name without locks. Default: that of the engine. */
   readonly idleMs?: Millis
   /** True when the operator has configured an external fence: see `power-switch.ts`. */

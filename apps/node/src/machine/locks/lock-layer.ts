@@ -113,6 +113,8 @@ export class LockLayer {
   /** The remaining budget of this batch. Each call, message, engine output and step of the engine costs one unit. */
   #budgetLeft = 0
   #tickedAt: Instant = 0
+  /** True after a message with rows. A turn takes only one, or heartbeats and views would queue up behind them. */
+  #awaitsTick = false
 
   constructor(node: LockLayerContext, limits: Partial<EngineLimits>) {
     this.#node = node
@@ -209,7 +211,8 @@ export class LockLayer {
 
   deadline(now: Instant): Instant | undefined {
     const { routes } = this.#node
-    if ((this.#budgetLeft <= 0 || routes.hasWork) && this.#takesMessages) return now
+    const hasWork = this.#budgetLeft <= 0 || this.#awaitsTick || routes.hasWork
+    if (hasWork && this.#takesMessages) return now
     return earliestOf(
       routes.barrier.deadline(now),
       this.#takesMessages ? routes.limit.deadline() : undefined,
@@ -242,6 +245,8 @@ export class LockLayer {
   }
 
   tick(now: Instant): void {
+    this.#awaitsTick = false
+    if (!this.reservations.isSynced && this.#takesMessages) this.reservations.load(now)
     if (now >= (this.#ticksFrom ?? Number.POSITIVE_INFINITY)) {
       this.#tickedAt = now
       this.engine.handle({ kind: 'tick' }, now)
@@ -258,7 +263,6 @@ export class LockLayer {
   work(now: Instant): void {
     // The first view may have waited for the store.
     if (!this.reservations.isSynced) this.#installViews(now)
-    if (!this.reservations.isSynced && this.#takesMessages) this.reservations.load(now)
     this.#workBatch(now)
     if (!this.#takesMessages) return
     if (this.#backsLocks) this.#node.persistentLocks().work(now)
@@ -282,7 +286,7 @@ export class LockLayer {
   }
 
   #deliver(now: Instant): boolean {
-    const next = this.links.next()
+    const next = this.#awaitsTick ? undefined : this.links.next()
     if (next === undefined) return false
     const { from, epoch, message } = next
     if (isForRecovery(message)) {
@@ -291,7 +295,7 @@ export class LockLayer {
       this.recovery.handle({ kind: 'received', from, message }, now)
     } else if (isRouteMessage(message)) this.#node.routes.receive(from, epoch, message, now)
     else if (isReservationMessage(message)) {
-      if (message.kind === 'reservation-rows') this.#budgetLeft -= message.rows.length
+      this.#awaitsTick = message.kind === 'reservation-rows' && message.rows.length > 0
       this.reservations.receive(from, epoch, message, now)
     } else if (!this.#node.handleAdminMessage(from, message, now)) {
       this.engine.handle({ kind: 'received', from, epoch, message }, now)

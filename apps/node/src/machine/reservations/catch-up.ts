@@ -16,7 +16,7 @@ import type { Replica } from './replica.ts'
 import { Intake, rowsFor } from './state-transfer.ts'
 
 /** How many stored items the primary takes in one step, and how many messages it sends to each member. */
-const STEP = { items: 1_000, messages: 4 }
+const STEP = { items: 500, messages: 4 }
 
 interface Context {
   readonly view: View

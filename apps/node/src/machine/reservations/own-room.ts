@@ -1,7 +1,7 @@
 /** The memory that one node has for reservations (V8). */
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import type { Outbox } from '../peers/outbox.ts'
-import { MEMORY_MAX, tooSmall } from './quota.ts'
+import { tooSmall } from './quota.ts'
 
 /** A backlog that exists may be this much larger than the limit for new entries. */
 const EXISTING_FACTOR = 1.5
@@ -24,7 +24,7 @@ export class OwnRoom {
 
   /** The limit for new entries. */
   get memory(): number {
-    return this.isShort ? 0 : Math.min(this.#memory, MEMORY_MAX)
+    return this.isShort ? 0 : this.#memory
   }
 
   /** Call this before the node takes more of an existing backlog, of which it will have so many bytes. */

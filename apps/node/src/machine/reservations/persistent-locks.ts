@@ -138,7 +138,7 @@ export class PersistentLocks {
       !this.#node.isFailingOver(session) &&
       !reservations.hasRoomFor(this.#itemOf(claim))
     )
-      return refusalOf(call, reservations.whyFull, 'quota')
+      return refusalOf(call, reservations.whyFull(this.#itemOf(claim)), 'quota')
     this.#stateOf(open).watched.set(call.call, { call, claim, parent })
     return undefined
   }
@@ -282,7 +282,7 @@ export class PersistentLocks {
   #put(job: Job, item: AttachedItem, now: Instant): void {
     const { reservations } = this.#node
     if (job.isFull && job.first !== undefined) {
-      const refusal = refusalOf(job.first, reservations.whyFull, 'quota') as LockEvent
+      const refusal = refusalOf(job.first, reservations.whyFull(item), 'quota') as LockEvent
       this.#undo(job, job.first, refusal, now)
     } else reservations.put(item, this.#await(job, item), now)
   }

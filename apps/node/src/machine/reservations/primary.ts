@@ -46,7 +46,7 @@ export class Primary {
     const isNew = entries.get(item.id) === undefined
     // A repeated call must not revive a reservation that has expired since.
     if (this.#replica.nonceOf(item.id) !== undefined) answer('done', now)
-    else if (isNew && !quota.admits(item, room)) answer('full', now)
+    else if (isNew && quota.refusal(item, room) !== undefined) answer('full', now)
     else this.#commit({ kind: 'reservation-put', item }, (at) => answer('done', at), now)
   }
 

@@ -1,6 +1,7 @@
 /** Answers the calls `reserve` and `unreserve` of a session. */
 
 import type { LockEngine } from '@holdfast/lock-engine'
+import type { AttachedItem } from '@holdfast/membership/internal'
 import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { refusalOf } from '@holdfast/session/internal'
@@ -26,7 +27,15 @@ export function takeReservationCall(
 ): void {
   const answer = (outcome: Outcome, at: Instant): void => {
     if (outcome !== 'full') notify({ kind: 'reserved', call: call.call, outcome }, at)
-    else notify(refusalOf(call, reservations.whyFull, 'quota'), at)
+  }
+  const put = (item: AttachedItem): void => {
+    const refuse = (at: Instant): void =>
+      notify(refusalOf(call, reservations.whyFull(item), 'quota'), at)
+    reservations.put(
+      item,
+      (outcome, at) => (outcome === 'full' ? refuse(at) : answer(outcome, at)),
+      now,
+    )
   }
   const { id, space } = call
   if (!isReady || reservations.pending >= PENDING_MAX) answer('retry', now)
@@ -37,6 +46,6 @@ export function takeReservationCall(
   else {
     const text = engine.reserved.claimOf(session, call.held, space)
     if (text === undefined) answer('gone', now)
-    else reservations.put({ id, text, forMs: call.forMs, mayReappear: call.isMarker }, answer, now)
+    else put({ id, text, forMs: call.forMs, mayReappear: call.isMarker })
   }
 }

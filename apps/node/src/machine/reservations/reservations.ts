@@ -15,11 +15,13 @@ import {
 } from './messages.ts'
 import type { OwnRoom } from './own-room.ts'
 import { Primary } from './primary.ts'
-import { MEMORY_MAX, memoryOf, NO_DISK, type Room, whyFull } from './quota.ts'
+import { memoryOf, NO_DISK, noRoom, type Room } from './quota.ts'
 import { Replica } from './replica.ts'
 
 /** How many reservations of a purge a member asks to end at once. */
 const ENDING_MAX = 256
+/** The memory of a member that has not named any. */
+const UNLIMITED = Number.MAX_SAFE_INTEGER
 
 interface Context {
   readonly self: NodeName
@@ -181,27 +183,32 @@ export class Reservations {
 
   /** Whether `put` would find room now. */
   hasRoomFor(item: AttachedItem): boolean {
-    return this.#replica.quota.admits(item, this.#room)
+    return this.#replica.quota.refusal(item, this.#room) === undefined
   }
 
   /** The message for a reservation that finds no room. */
-  get whyFull(): string {
-    return this.#node.isDiskless ? NO_DISK : whyFull(this.#room, this.#replica.quota)
+  whyFull(item: AttachedItem): string {
+    if (this.#node.isDiskless) return NO_DISK
+    // Only the primary knows what the store takes from each member.
+    return this.#replica.quota.refusal(item, this.#room) ?? noRoom('the limit was reached')
   }
 
   get #room(): Room {
     const { self, isDiskless } = this.#node
     const { rooms = [], capacities = [] } = this.#round ?? {}
     const own = isDiskless ? 0 : (this.#store?.capacity?.() ?? Infinity)
-    const least = smallest([{ memory: MEMORY_MAX, node: self }, ...rooms.values()])
+    const least = smallest([{ memory: UNLIMITED, node: self }, ...rooms.values()])
     return { ...least, capacity: Math.min(own, ...capacities.values()) }
   }
 
-  /** Only the primary hears from witnesses, so it speaks for them. Most nodes have room for any backlog, and say nothing. */
+  /** Only the primary hears from witnesses, so it speaks for them. */
   #announceRoom(round: Round, now: Instant): void {
     const { self, room, log } = this.#node
-    const least = smallest([{ memory: room.memory, node: self }, ...log.rooms(round.view)])
-    if (least.memory === (round.rooms.get(round.self)?.memory ?? MEMORY_MAX)) return
+    const least = smallest([
+      { memory: Math.min(room.memory, UNLIMITED), node: self },
+      ...log.rooms(round.view),
+    ])
+    if (least.memory === (round.rooms.get(round.self)?.memory ?? UNLIMITED)) return
     round.rooms.set(round.self, least)
     this.#sendToOthers(round, { kind: 'reservation-room', ...least }, now)
   }
@@ -263,7 +270,7 @@ export class Reservations {
     return hasUnwanted ? 0 : round?.primary?.deadline()
   }
 
-  /** Call this before each batch of inputs, while the engine takes messages. */
+  /** Call this once in each turn, while the engine takes messages. */
   load(now: Instant): void {
     this.#round?.catchUp.load(now)
   }

@@ -139,7 +139,7 @@ export class Registers {
       place: () => this.#storeOf(node).addressOf(name),
       mark: options.store?.hasNeighbour || options.seed % 7 > 2 ? (): string => 'own' : undefined,
       tableSupport: {
-        hasRows: (options.seed % 103) % 3 !== 2,
+        hasRows: hasRows(options),
         writeLimit: options.store?.writeLimit,
       },
     }
@@ -173,4 +173,9 @@ export class Registers {
 
 function fail(sentence: string): never {
   throw new Violation('register', sentence)
+}
+
+/** False for a store that keeps all tickets in one record. */
+export function hasRows({ seed }: { readonly seed: number }): boolean {
+  return (seed % 103) % 3 !== 2
 }

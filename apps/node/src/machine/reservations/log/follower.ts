@@ -1,7 +1,6 @@
 /** A voter's copy of the log. It needs no view, so it also serves on a witness, and before the node has joined. */
 import type { Instant, Millis, NodeName } from '@holdfast/primitives'
 import type { OwnRoom } from '../own-room.ts'
-import { MEMORY_MAX } from '../quota.ts'
 import {
   type Append,
   type Base,
@@ -141,7 +140,7 @@ export class Follower {
   }
 
   #acknowledge({ node, request: { disk, replyTo: address } }: Asked, length: number): void {
-    const memory = Math.min(MEMBER_FACTOR * this.#room.memory, MEMORY_MAX)
+    const memory = Math.min(MEMBER_FACTOR * this.#room.memory, Number.MAX_SAFE_INTEGER)
     const id = this.#incoming?.id
     if (id) this.#send({ node, address }, { kind: 'log-appended', ...id, disk, length, memory })
   }

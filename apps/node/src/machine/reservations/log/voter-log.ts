@@ -99,10 +99,10 @@ export class VoterLog {
     }
   }
 
-  /** The memory of the view's witnesses. Members speak for themselves. */
-  rooms({ voters, members }: View): readonly Omit<Room, 'capacity'>[] {
+  /** The memory of the view's witnesses. Members speak for themselves, and one that is away limits nothing. */
+  rooms({ voters, names }: View): readonly Omit<Room, 'capacity'>[] {
     if (this.#rooms.size === 0) return []
-    const witnesses = voters.filter(({ node }) => members.every((one) => one.node !== node))
+    const witnesses = voters.filter(({ node }) => names.every((one) => one.node !== node))
     return witnesses.map(({ node }) => ({ node, memory: this.#rooms.get(node) ?? Infinity }))
   }
 

@@ -1,5 +1,7 @@
 /** A program of today, which uses each thing that a release has left. It prints those that do not behave. */
+
 import assert from 'node:assert/strict'
+import { setTimeout as delay } from 'node:timers/promises'
 import { connect, counter, OrphanNotFoundError, redeem } from '@holdfast/client'
 import { runOnce } from '@holdfast/client/recipes'
 import { setClock } from './clock.ts'
@@ -108,7 +110,11 @@ async function checkRuns(kind: string, callsOf, isDue: boolean): Promise<void> {
 /** A node refuses a program that asks for more than the cluster's session timeout. */
 async function findTiming(timing: string): Promise<void> {
   // The fixtures' timeout is longer than their grace period, so its conversion only drops that.
-  assert.equal((await cluster.status()).timing, timing.replace(/ graceMs=\d+/, ''))
+  const converted = timing.replace(/ graceMs=\d+/, '')
+  // The conversion takes a view of its own, which may come after the first grant.
+  for (let tries = 0; tries < 300 && (await cluster.status()).timing !== converted; tries += 1)
+    await delay(100)
+  assert.equal((await cluster.status()).timing, converted)
   const sessionTimeoutMs = Number(/sessionTimeoutMs=(\d+)/.exec(timing)[1])
   await (await open({ sessionTimeoutMs })).close()
   await assert.rejects(open({ sessionTimeoutMs: sessionTimeoutMs + 1 }), /session ?timeout/i)

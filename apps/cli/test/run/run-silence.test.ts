@@ -15,8 +15,12 @@ vi.mock('@holdfast/client', async (original) => {
     throw new client.LockTimeoutError({ resource: { space: 'default', name }, mode: 'EX' })
   }
   const tryAcquire = () => new Promise((end) => setTimeout(end, 1_100, { release: vi.fn() }))
-  const lockspace = () => ({ name: 'default', acquire, tryAcquire, whoHas: never })
-  const connect = async () => ({ node: 'n1', status: never, lockspace, close: vi.fn() })
+  const connect = async () => {
+    const { testCluster } = await import('@holdfast/client/testing')
+    const space = (await testCluster()).lockspace('default')
+    const lockspace = () => Object.assign(space, { acquire, tryAcquire, whoHas: never })
+    return { node: 'n1', status: never, lockspace, close: vi.fn() }
+  }
   return { ...client, connect }
 })
 

@@ -1,6 +1,8 @@
 // @module-tag extended
 /** Three embedded replicas under a large backlog, with a CPU limit or a small heap. Each test notes its figures. */
+import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
+import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import getPort from 'get-port'
@@ -19,14 +21,34 @@ async function onPostgres() {
   return (_, options, flags) => spawnReplica(url, folder, { ...COMMON, ...options }, flags)
 }
 
-async function onVoters() {
+/** Returns the port of a proxy that delays each direction. */
+async function delayed(port: number, ms: number): Promise<number> {
+  const server = createServer({ noDelay: true }, (near) => {
+    const far = connect({ port, host: '127.0.0.1', noDelay: true })
+    for (const [from, to] of [
+      [near, far],
+      [far, near],
+    ]) {
+      from.on('data', (bytes) => setTimeout(() => to.write(bytes), ms)).on('error', String)
+      from.on('close', () => setTimeout(() => to.destroy(), ms))
+    }
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close())
+  return server.address().port
+}
+
+async function onVoters(roundTripMs = 0) {
   const [ports, folder] = [await Promise.all([0, 1, 2].map(() => getPort())), newFolder()]
-  const all = ports.map((port, at) => ({ node: `n${at}`, address: `ws://127.0.0.1:${port}` }))
+  const dialed = await Promise.all(
+    ports.map((one) => (roundTripMs ? delayed(one, roundTripMs / 2) : one)),
+  )
+  const all = dialed.map((port, at) => ({ node: `n${at}`, address: `ws://127.0.0.1:${port}` }))
   return (at, options, flags) => {
     const own = { name: `n${at}`, listen: { port: ports[at] }, dataDir: join(folder, `n${at}`) }
     const cluster = { peers: all.toSpliced(at, 1), peerToken: 'the-token-of-the-peers' }
-    const settings = { ...COMMON, ...own, ...cluster, quickStart: undefined, ...options }
-    return spawnReplica('', folder, settings, flags)
+    const settings = { ...COMMON, ...own, ...cluster, advertise: all[at].address, ...options }
+    return spawnReplica('', folder, { ...settings, quickStart: undefined }, flags)
   }
 }
 
@@ -34,9 +56,9 @@ const read = async ({ ask }, command: string) => JSON.parse(await ask(`${command
 const sum = (values: number[]) => values.reduce((a, b) => a + b, 0)
 
 /** Returns the first refusal, if any. */
-async function fill({ ask }, command: string, count: number) {
+async function fill({ ask }, command: string, count: number, stem = 'order') {
   for (let from = 0; from < count; from += 5_000) {
-    const names = Array.from({ length: 5_000 }, (_, at) => `order-${from + at}`)
+    const names = Array.from({ length: 5_000 }, (_, at) => `${stem}-${from + at}`)
     const refusal = /\w+Error/.exec(await ask(`${command} ${names.join(' ')}`))?.[0]
     if (refusal !== undefined) return refusal
   }
@@ -150,3 +172,34 @@ describe.each([
     await expectNoHarm(replicas)
   })
 })
+
+needs()(
+  'voters 30 ms apart move a log of 7 MB, and never miss a voter that answers',
+  async ({ annotate }) => {
+    const start = await onVoters(30)
+    let replicas = [0, 1, 2].map((at) => start(at))
+    const timed = async (what: string, replica, line: string) => {
+      const since = performance.now()
+      expect(await replica.ask(line)).toBe('true')
+      await annotate(`${what}: ${Math.round(performance.now() - since)} ms`)
+    }
+    await holdOneEach(replicas)
+    await delay(12_000)
+    await replicas[2].stop('SIGTERM')
+    expect(await fill(replicas[0], 'give', 20_000, 'n'.repeat(200))).toBeUndefined()
+    await timed('runOnce', replicas[1], 'run first')
+    // The third voter has missed all of it, and is needed for the quorum.
+    for (const one of replicas.slice(0, 2)) await one.stop('SIGKILL')
+    replicas = [1, 2].map((at) => start(at))
+    await timed('the first runOnce after the start of two', replicas[1], 'run second')
+    replicas.push(start(0))
+    await holdOneEach([replicas[2]])
+    await replicas[0].stop('SIGTERM')
+    await timed('runOnce after the primary has left', replicas[1], 'run third')
+    for (const replica of replicas.slice(1)) {
+      expect((await read(replica, 'usage')).entries).toBe(20_003)
+      const kinds = (await read(replica, 'events')).map(({ kind }) => kind)
+      expect(kinds).not.toContain('awaiting-voters')
+    }
+  },
+)

@@ -61,6 +61,25 @@ describe('a voter', () => {
     expect(disk.log).toBe(first.disk.log)
   })
 
+  test('continues its log as far as the next one shares it, also after a restart', () => {
+    const first = voter()
+    const [shared, uncommitted, next] = ['a', 'b', 'c'].map((id) => batch(item(id)))
+    first.append(1, [shared, uncommitted])
+    const { disk, append } = voter(first.disk.log)
+    const ancestors = [2, 1].map((epoch) => ({ epoch, generation: 1, length: 1 }))
+    append(3, [next], { from: 1, snapshot: 2, ancestors })
+    expect(disk.log).toMatchObject({ header: term(3), batches: [shared, next] })
+  })
+
+  test('answers after each write, although more has come meanwhile', () => {
+    const { replies, append, sync } = voter()
+    append(1, [batch(item('a'))])
+    append(1, [batch(item('b'))], { from: 1 })
+    sync()
+    sync()
+    expect(replies.map(({ length }) => length)).toEqual([1, 2])
+  })
+
   test('takes no log of an earlier view after a read, also after a restart', () => {
     const first = voter()
     first.ask({ kind: 'log-read', ...term(5) })
@@ -107,6 +126,21 @@ describe('the file', () => {
       expect(await reopen()).toEqual({ format: 1, reservations: { header, batches, length: 3 } })
     },
   )
+
+  test('gets one line for a later log that keeps its batches, and only then format 2', async () => {
+    const { path, batches, reopen } = await written()
+    expect(await readFile(path, 'utf8')).toContain('"format":1')
+    const store = await openRecordStore(join(path, '../..'))
+    const log = (epoch, all) => ({ header: { ...header, epoch }, batches: all, length: all.length })
+    await store.writeLog({ reservations: { ...log(2, batches), isContinued: true } })
+    const before = await readFile(path, 'utf8')
+    const next = log(3, [...batches.slice(0, 2), batch(item('c'))])
+    await store.writeLog({ reservations: { ...next, isContinued: true } })
+    await store.close()
+    expect(before).toContain('"format":2')
+    expect((await readFile(path, 'utf8')).replace(before, '')).toMatch(/^.*"keeps":2.*\n$/)
+    expect((await reopen()).reservations).toEqual(next)
+  })
 
   test.each([
     ['its snapshot', (text) => text.replace('"id":"a"', '"id":"x"')],

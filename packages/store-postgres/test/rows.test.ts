@@ -57,9 +57,8 @@ describe.skipIf(!hasPostgres)('rows (skipped where PostgreSQL is not installed)'
     }
   }
 
-  test('a write takes one round trip, and its SQL is not sent again', async () => {
-    holdClock()
-    const sent: string[] = []
+  /** Settings for a pool whose sockets note each packet in `sent`. */
+  function recording(sent: string[]) {
     class Recorded extends Socket {
       _writev(chunks, done) {
         sent.push(chunks.map(({ chunk }) => chunk).join(''))
@@ -70,7 +69,59 @@ describe.skipIf(!hasPostgres)('rows (skipped where PostgreSQL is not installed)'
         super._write(chunk, encoding, done)
       }
     }
-    const write = await writerOn('quick', { stream: () => new Recorded() })
+    return { stream: () => new Recorded() }
+  }
+
+  test('a write of the record takes one round trip, too', async () => {
+    holdClock()
+    const sent: string[] = []
+    const pool = new pg.Pool({ connectionString: server.urlOf(), ...recording(sent) })
+    const store = await checked(pool, { table: 'far' })
+    await store.swap('shop', undefined, recordAt('a'), patient())
+    sent.length = 0
+    expect(await store.swap('shop', 'a', recordAt('b'), patient())).toBe(true)
+    expect(sent).toEqual([expect.stringMatching(/BEGIN.*UPDATE.*COMMIT/s)])
+  })
+
+  test('a write whose BEGIN fails leaves the record as it is', async () => {
+    let isBroken = false
+    class Client extends pg.Client {
+      query(first, ...rest) {
+        return super.query(isBroken && String(first).startsWith('BEGIN') ? 'WRONG' : first, ...rest)
+      }
+    }
+    const pool = new pg.Pool({ connectionString: server.urlOf(), Client })
+    const store = await checked(pool, { table: 'unopened' })
+    await store.swap('shop', undefined, recordAt('a'), patient())
+    isBroken = true
+    await expect(store.swap('shop', 'a', recordAt('b'), patient())).rejects.toThrow('WRONG')
+    expect(await server.sql('SELECT stamp, record FROM unopened')).toEqual([
+      { stamp: 'a', record: '{}' },
+    ])
+  })
+
+  test('rows stay off the connection of the record while that is slow', async () => {
+    const pass = holdClock()
+    const { store, backends } = await storeOf('queued', -1)
+    await store.swap('queued.record', undefined, recordAt('a'), patient())
+    const blocker = await session(server.urlOf())
+    await blocker.query("BEGIN; SELECT FROM holdfast WHERE cluster = 'queued.record' FOR UPDATE")
+    const write = store.swap('queued.record', 'a', recordAt('b'), patient())
+    await expect.poll(() => backends("wait_event_type = 'Lock'")).toHaveLength(1)
+    pass(3)
+    await blocker.query('ROLLBACK')
+    await write
+    const slots = { from: 0, to: 1 }
+    await expect(store.readRows('queued', slots, AbortSignal.abort())).rejects.toThrow()
+    await store.readRows('queued', slots, patient())
+    // The record's connection would have the short timeout.
+    expect(await backends("query LIKE '%statement_timeout = ''10000''%'")).toHaveLength(1)
+  })
+
+  test('a write takes one round trip, and its SQL is not sent again', async () => {
+    holdClock()
+    const sent: string[] = []
+    const write = await writerOn('quick', recording(sent))
     await write()
     await write()
     sent.length = 0

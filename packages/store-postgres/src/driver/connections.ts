@@ -39,10 +39,16 @@ export class Connections {
   #kept: Connection | undefined
   #busy: Connection | undefined
   #dialedMs = 0
+  #lastTookMs = 0
   #queueTail: Promise<unknown> = Promise.resolve()
 
   constructor(settings: Settings) {
     this.#settings = settings
+  }
+
+  /** How long the last transaction took, or the current one has taken if that is longer. */
+  get latencyMs(): number {
+    return Math.max(this.#lastTookMs, this.#busy ? nowMs() - this.#busy.askedMs : 0)
   }
 
   /** Runs one transaction after all earlier ones, and returns its rows. `isWritten` in one marks a change. */
@@ -74,6 +80,7 @@ export class Connections {
       connection.operation = operation
       connection.askedMs = nowMs()
       const rows = await this.#awaitWork(connection, execute(connection.client), signal)
+      this.#lastTookMs = nowMs() - connection.askedMs
       const hasWritten = operation === 'write' && rows.some((row) => Object(row).isWritten === true)
       for (const other of this.#open) {
         if (other !== connection && other !== this.#kept && !mayWait(other, hasWritten))

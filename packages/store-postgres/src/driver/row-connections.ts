@@ -30,13 +30,14 @@ export class RowConnections {
   }
 
   async run<Row>(transaction: Transaction, signal: AbortSignal): Promise<Row[]> {
-    if (this.#isSharing()) return await this.#runShared(transaction, signal)
+    if (this.#isSharing() && this.#mayShare()) return await this.#runShared(transaction, signal)
     const limited = { ...transaction, timeoutMs: STATEMENT_MS.own }
     try {
       return await this.#own.use(limited.operation, (client) => transact(client, limited), signal)
     } catch (error) {
       // A write may have happened. Any failed read counts, because a full pooler accepts the login and then waits.
       if (transaction.operation === 'write' && error !== this.#loginError) throw error
+      if (!this.#mayShare()) throw error
       this.#startSharing()
       return await this.#runShared(transaction, signal)
     } finally {
@@ -50,6 +51,11 @@ export class RowConnections {
 
   #isSharing(): boolean {
     return process.uptime() < this.#sharesUntilS
+  }
+
+  /** On a slow server a shared call would time out, and cost the keepalive writes their time and their connection. */
+  #mayShare(): boolean {
+    return this.#shared.latencyMs < SHARED_CALL_MS / 2
   }
 
   #startSharing(): void {

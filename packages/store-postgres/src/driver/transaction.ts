@@ -8,6 +8,8 @@ export type Statement = string
 export const SECRET = "current_setting('holdfast.secret')"
 /** Traces and pg_stat_activity show the SQL, so the secret goes ahead as a parameter. That takes no lock. */
 const SET_SECRET = "SELECT FROM set_config('holdfast.secret', $1, true)"
+/** Fails outside the transaction that has set the secret. Returns no row. */
+const NEEDS_SECRET = `SELECT WHERE 1 / length(${SECRET}) < 0`
 
 /** A statement whose text stays the same, but for some values. */
 interface Template {
@@ -20,7 +22,7 @@ export interface Transaction {
   readonly operation: 'read' | 'write'
   readonly statements: readonly Statement[]
   readonly secret?: string | undefined
-  /** The last statement of a write that is frequent. It must fail on an empty `secret`. */
+  /** The last statement of a write that is frequent. */
   readonly template?: Template
   /** Replaces the default timeout of each statement. */
   readonly timeoutMs?: number
@@ -87,13 +89,31 @@ async function send(client: Client, transaction: Transaction): Results {
   if (template) all.push(template.text(template.values.map(literal)))
   if (operation === 'write') all.push(DURABLE)
   if (secret === undefined) return await commit(client, [opening(transaction), ...all])
-  return await sendInTurn(client, transaction, all)
+  return await sendWithSecret(client, transaction, all)
 }
 
-async function sendInTurn(client: Client, transaction: Transaction, all: Statement[]): Results {
-  await client.query(opening(transaction))
-  await client.query(SET_SECRET, [transaction.secret])
-  return await commit(client, all)
+/** Takes one round trip, if the driver has pipelines. Otherwise a slow path to the server would count three times. */
+async function sendWithSecret(
+  client: Client,
+  transaction: Transaction,
+  all: readonly Statement[],
+  name?: string,
+): Results {
+  const begin = (): Promise<unknown> => client.query(opening(transaction))
+  const setSecret = (): Promise<unknown> =>
+    client.query({ name, text: SET_SECRET, values: [transaction.secret] })
+  if (Object(client).pipeline !== true) {
+    await begin()
+    await setSecret()
+    return await commit(client, all)
+  }
+  const { stream } = client.connection
+  stream.cork()
+  // If the opening fails, the transaction is aborted, or else the secret is gone.
+  const sent = [begin(), setSecret(), commit(client, [NEEDS_SECRET, ...all])] as const
+  stream.uncork()
+  for (const end of await Promise.allSettled(sent)) if (end.status === 'rejected') throw end.reason
+  return await sent[2]
 }
 
 function commit(client: Client, statements: readonly Statement[]): Results {
@@ -116,11 +136,11 @@ const preparedOn = new WeakMap<Client, { readonly text: Statement; readonly name
 let preparations = 0
 
 /**
- * Takes one round trip, if the driver has pipelines. `EXECUTE` shares one message with its COMMIT. The protocol's own
- * prepared statements take several, and a network that fails between them would leave a row locked beyond any timeout.
+ * `EXECUTE` shares one message with its COMMIT. The protocol's own prepared statements take several, and a network
+ * that fails between them would leave a row locked beyond any timeout.
  */
 async function sendPrepared(client: Client, transaction: Transaction, template: Template): Results {
-  const { statements, secret } = transaction
+  const { statements } = transaction
   const { values } = template
   const text = template.text(values.map((_, at) => `$${at + 1}`))
   if (preparedOn.get(client)?.text !== text) {
@@ -141,18 +161,7 @@ async function sendPrepared(client: Client, transaction: Transaction, template: 
     `EXECUTE holdfast_write (${values.map(literal)})`,
     'EXECUTE holdfast_durable',
   ]
-  if (Object(client).pipeline !== true) return await sendInTurn(client, transaction, all)
-  const { stream } = client.connection
-  stream.cork()
-  // If the opening fails, the transaction is aborted, or else the secret is gone.
-  const sent = [
-    client.query(opening(transaction)),
-    client.query({ name: preparedOn.get(client)?.name, text: SET_SECRET, values: [secret] }),
-    commit(client, all),
-  ] as const
-  stream.uncork()
-  for (const end of await Promise.allSettled(sent)) if (end.status === 'rejected') throw end.reason
-  return await sent[2]
+  return await sendWithSecret(client, transaction, all, preparedOn.get(client)?.name)
 }
 
 function rowsOf(results: Awaited<Results>): unknown[] {

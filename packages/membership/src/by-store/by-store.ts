@@ -68,6 +68,7 @@ export function startByStore(options: MembershipOptions, now: Instant): StoreSta
       open: undefined,
       askedAt: now,
       lastTookMs: 0,
+      hasWritten: false,
       troubledAt: Number.NEGATIVE_INFINITY,
       notBefore: now,
       found: undefined,

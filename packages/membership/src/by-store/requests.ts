@@ -93,12 +93,14 @@ function steadyStateStep(state: StoreState, known: KnownWrite): Step {
   const { found, proposal } = register
   const isWanted = proposal !== undefined || visibility.probers.size > 0
   const writeAt = isWanted ? now : Math.min(attachmentDueAt(state), keepaliveAt(state, known.view))
-  // The member that makes the keepalive writes needs no reads.
   const readIntervalMs = Math.max(
     outageOf(known.view) / READS_PER_OUTAGE,
     1.25 * keepaliveMs(storeTiming(state)),
   )
-  const readAt = visibility.readAt ?? register.askedAt + readIntervalMs
+  // The member that has made the latest write needs no reads, even if it does not lead. On a slow store only it can
+  // make the next write in time, because each other member must read first.
+  const isWriter = register.hasWritten && !lacks(found?.record, known)
+  const readAt = visibility.readAt ?? (isWriter ? writeAt : register.askedAt + readIntervalMs)
   // A compare-and-swap on an outdated record would succeed in a copy of the store, and fork the write
   // history.
   if (readAt < writeAt || lacks(found?.record, known)) return { at: Math.min(readAt, writeAt) }

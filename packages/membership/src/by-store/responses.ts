@@ -44,6 +44,7 @@ export function onResponse(state: StoreState, answer: RegisterAnswer): void {
   const { open } = register
   if (open?.number !== answer.request) return
   endRequest(state)
+  register.hasWritten = answer.outcome === 'swapped'
   noteAnswer(state.attachment, answer, open.sentAt, state.now)
   const knownEvents = state.events.size
   if (answer.nearby !== undefined || answer.outcome === 'found')
@@ -98,7 +99,8 @@ function onFailure(state: StoreState, open: OpenRequest, reason: string): void {
     isAnswered: reason === LOST_RACE,
     askedAt: register.askedAt,
   }
-  register.notBefore = now + keepaliveMs(storeTiming(state)) / 2
+  // A request that has run into its timeout has paused long enough.
+  register.notBefore = register.askedAt + keepaliveMs(storeTiming(state)) / 2
   // The reasons for the view may be gone when the store is back.
   register.proposal = undefined
   state.succession.outnumbered = undefined

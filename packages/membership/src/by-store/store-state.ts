@@ -44,6 +44,8 @@ interface Register {
   askedAt: Instant
   /** How long the last request took, or ran until its timeout. */
   lastTookMs: Millis
+  /** True if the last request was a write, and the store has acknowledged it. */
+  hasWritten: boolean
   /** When the store last answered late, or after a failure. */
   troubledAt: Instant
   /** The end of the backoff after a failed request. */

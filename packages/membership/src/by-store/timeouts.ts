@@ -9,15 +9,17 @@ import { outageEndsAt, outageOf } from './outage.ts'
 import { type OpenRequest, type StoreState, storeTiming } from './store-state.ts'
 
 /**
- * A write may take a third of the outage time: if it is given up, a read and another write must follow. A read is
- * simply repeated, so it backs off from the shortest timeout.
+ * Invariant: until the store has failed it, a member gives up no write at a latency that its lease could bear. Each
+ * write is acknowledged before the next begins, and the outage time counts from its start. So two must fit into that
+ * time, and each may take half of it. A read is simply repeated, so it backs off from the shortest timeout.
  */
 export function timeoutMs(state: StoreState, isWrite: boolean): Millis {
   const { register, memory, now } = state
   const timing = storeTiming(state)
   const leftMs = memory.view === undefined ? 0 : outageEndsAt(state, memory.view) - now
-  const outageMs = memory.view && leftMs > 0 ? outageOf(memory.view) : timing.outageMs
-  const limits = [outageMs / 3 + keepaliveMs(timing) / 2]
+  // With no lease to save, it matters more to notice that the store is back.
+  const withoutLeaseMs = timing.outageMs / 3 + keepaliveMs(timing) / 2
+  const limits = [memory.view && leftMs > 0 ? outageOf(memory.view) / 2 : withoutLeaseMs]
   if (!isWrite) limits.push(2 * register.lastTookMs)
   // Retries get shorter, so that a store that returns late still saves the lease. But one that has answered is
   // merely slow: a write that is given up there extends no lease, yet makes the other members' writes fail.

@@ -204,6 +204,63 @@ describe('on a slow store', { tags: 'slow' }, () => {
   })
 })
 
+describe('behind an overloaded pooler', { tags: 'slow' }, () => {
+  /** Each query waits. A read has two, and a write that fails has three. */
+  function overload(world: StoreWorld, waitMs: () => number): void {
+    world.storeDelayMs = waitMs
+    world.answerDelayMs = ({ swap }) => {
+      if (swap === undefined) return waitMs()
+      return world.record === swap.next ? 0 : waitMs() + waitMs()
+    }
+  }
+  const stoppedIn = (world: StoreWorld, names: string) =>
+    [...names].filter((node) => world.at(node).hasStopped)
+
+  it.each([
+    [4_800, 'a', 15_000],
+    [3_500, 'abc', 15_000],
+    [6_500, 'abc', 15_000],
+    [27_000, 'abc', 60_000],
+  ])('where each query waits %d ms, %s outlast an outage time of %d ms', (ms, names, outageMs) => {
+    const world = settled(names, { store: { outageMs } })
+    overload(world, () => ms)
+    world.run(4 * outageMs)
+    expect(stoppedIn(world, names)).toEqual([])
+  })
+
+  it('where a query waits 6 s or not at all, the writer changes, and all keep their leases', () => {
+    for (let seed = 0; seed < 30; seed += 1) {
+      const [world, random] = [
+        settled('abc', { store: { outageMs: 15_000 } }),
+        createRandom(`s${seed}`),
+      ]
+      world.run(10 * random.below(1_000))
+      overload(world, () => (random.chance(1, 2) ? 6_000 : 10))
+      world.run(90_000)
+      expect(stoppedIn(world, 'abc'), `seed ${seed}`).toEqual([])
+    }
+  })
+
+  it('where each write waits more than half of the outage time, all stop', () => {
+    const world = settled('abc', { store: { outageMs: 15_000 } })
+    overload(world, () => 7_600)
+    world.run(15_100)
+    expect(stoppedIn(world, 'abc')).toEqual([...'abc'])
+  })
+
+  it('a single node still has time to replace a dead connection', () => {
+    const world = settled('a')
+    const { writes } = world
+    while (world.writes === writes) world.run(10)
+    world.isAway = () => true
+    world.run(3_000)
+    world.isAway = () => false
+    overload(world, () => 2_500)
+    world.run(20_000)
+    expect(stoppedIn(world, 'a')).toEqual([])
+  })
+})
+
 describe('settings', () => {
   it('a running cluster keeps its outage time when its nodes set none, and the next gets the default', () => {
     const world = settled('a', { store: { outageMs: 15_000 } })

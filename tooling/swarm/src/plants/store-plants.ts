@@ -278,6 +278,22 @@ export const storePlants: readonly Bug[] = [
     schedule: 'store-slow',
   },
   {
+    name: 'slow-write-given-up',
+    file: `${folder}/by-store/timeouts.ts`,
+    find: 'outageOf(memory.view) / 2',
+    replace: 'outageOf(memory.view) / 3',
+    note: 'a write is given up although it would still save the leases',
+    schedule: 'store-overloaded',
+  },
+  {
+    name: 'last-writer-reads',
+    file: `${folder}/by-store/requests.ts`,
+    find: 'register.hasWritten && ',
+    replace: 'false && ',
+    note: 'the only member that can write in time to a slow store reads first',
+    schedule: 'store-overloaded',
+  },
+  {
     name: 'record-stays-lost',
     file: `${folder}/by-store/requests.ts`,
     find: 'return mayPutBack(state, known.view)',

@@ -123,6 +123,7 @@ import {
   storeAway,
   storeFaultsDrawn,
   storeForgets,
+  storeOverloaded,
   storeSlow,
 } from './store/store-worlds.ts'
 import { acceptorRestarts } from './voters/acceptor-restarts.ts'
@@ -258,6 +259,7 @@ export const byNameOnly: readonly Schedule[] = [
   replayStalls,
   lateFirstLease,
   noteOutlastsAFailover,
+  storeOverloaded,
   ...olderFailoverRaces,
   ...backlogs,
 ]

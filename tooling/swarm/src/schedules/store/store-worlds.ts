@@ -1,5 +1,6 @@
 /** Worlds with store-based membership: with random faults, and with faults that must not lose any lock. */
 import { createRandom, type Millis } from '@holdfast/primitives'
+import { drawWithin } from '@holdfast/simulator'
 import { type FaultName, faultNames, storeFaultNames } from '../../base/fault-names.ts'
 import type { WorldNode } from '../../base/world-node.ts'
 import { drawFaults } from '../../faults/draw-faults.ts'
@@ -136,6 +137,44 @@ export const storeSlow: Schedule = inRounds({
     const readsToo = random.chance(1, 2)
     stage.atEnd(world.store.install((_, { swap }) => (swap || readsToo ? delay : undefined)))
     expectNoStop(stage, 2 * OUTAGE * promiseMs)
+  },
+})
+
+/** The part of the outage time that each call may take, as the manual says. */
+const BEARABLE = 0.4
+
+/**
+ * Each call waits in the queue of a pooler, so a read waits twice and a lost race three times. The waits are even,
+ * random, all or nothing, or come in bursts.
+ */
+export const storeOverloaded: Schedule = inRounds({
+  name: 'store-overloaded',
+  prepare(options) {
+    const random = createRandom(`${options.seed}/overload`)
+    const { promiseMs } = options.timing
+    const store = {
+      outageMs: random.pick([1, 1, 2]) * OUTAGE * promiseMs,
+      aloneMs: (10 / 3) * promiseMs,
+      hasTimeline: true,
+    }
+    const quiet = stagedOnStore(options, random.pick([1, 2, 3, 3, 5]), 0, store)
+    return { ...quiet, faultMs: 6 * OUTAGE * promiseMs, mayLose: 'nothing' }
+  },
+  lengthInLeases: 6 * OUTAGE,
+  round(stage) {
+    const { world, random, promiseMs } = stage
+    const { outageMs = 0, aloneMs = 0 } = world.options.store ?? {}
+    const ms = (world.nodes.length === 1 ? aloneMs : outageMs) * BEARABLE * random.pick([0.6, 1, 1])
+    const queueMs = random.pick([
+      (): Millis => ms,
+      (): Millis => drawWithin(random, ms),
+      (): Millis => random.pick([0, ms]),
+      (): Millis => (world.simulation.now % (4 * ms) < 3 * ms ? ms : 0),
+    ])
+    stage.after(drawWithin(random, promiseMs), () =>
+      stage.atEnd(world.store.install(() => ({ queueMs }))),
+    )
+    expectNoStop(stage, 6 * OUTAGE * promiseMs)
   },
 })
 

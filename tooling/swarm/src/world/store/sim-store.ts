@@ -33,6 +33,8 @@ export interface RequestFaults {
   readonly fails?: 'loudly' | 'silently'
   /** The request is executed this much later. */
   readonly lateMs?: Millis
+  /** Draws how long each call of the request waits before it is executed, as in the queue of a pooler. */
+  readonly queueMs?: (() => Millis) | undefined
   /** The response arrives this much later. */
   readonly answerLateMs?: Millis
   /** The request is executed, but the node receives an error. */
@@ -242,7 +244,7 @@ export class SimStore {
   /** The first call of a request has its faults, and most of its latency. */
   #send(call: Call, run: Run, resume: (result: unknown) => void): void {
     const { faults, latencyMs, request } = run
-    run.faults = { staleMs: faults.staleMs ?? 0 }
+    run.faults = { staleMs: faults.staleMs ?? 0, queueMs: faults.queueMs }
     run.latencyMs = this.#latencyMs / 10
     const travel = (lateMs: Millis | undefined, action: () => void): void =>
       this.#time.after((lateMs ?? 0) + drawWithin(this.#random, latencyMs), action)
@@ -251,7 +253,7 @@ export class SimStore {
     if (faults.fails !== undefined) return
     if (faults.repeatMs !== undefined)
       travel(faults.repeatMs, () => this.#execute(call, faults, run))
-    travel(faults.lateMs, () => {
+    travel((faults.lateMs ?? 0) + (faults.queueMs?.() ?? 0), () => {
       const result = this.#execute(call, faults, run)
       if (call.name === 'read') run.ended = this.#endedTimelines
       if (this.isStandby) run.ended = []

@@ -64,6 +64,26 @@ export async function startProxy(first: number) {
   return { port: server.address().port as number, leadTo }
 }
 
+/** A path to a server. Once it is slowed, each packet to the server is that late, also those of a login. */
+export async function startSlowPath(target: number) {
+  let lateMs = 0
+  const server = createServer((near) => {
+    const far = connect(target, '127.0.0.1')
+    near.on('data', (bytes) => setTimeout(() => far.write(bytes), lateMs))
+    near.on('error', () => undefined).on('close', () => setTimeout(() => far.destroy(), lateMs))
+    far
+      .on('error', () => undefined)
+      .on('close', () => near.destroy())
+      .pipe(near)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close())
+  const slowBy = (ms: number): void => {
+    lateMs = ms
+  }
+  return { port: server.address().port as number, slowBy }
+}
+
 export const urlAt = (port: number): string => `postgres://admin@127.0.0.1:${port}/postgres`
 
 function withTools({ cwd, port, process: server, resume }: Postgres) {
@@ -104,6 +124,14 @@ export async function startPgBouncer(behind: number) {
   )
   const server = new ServerProcess([find('pgbouncer'), 'pgbouncer.ini'], { cwd, ...serverUser })
   return { port, server: ofTest(server) }
+}
+
+/** Fills the two connections of that PgBouncer, so that each other transaction waits about that long. */
+export function overload(port: number, waitMs: number): void {
+  const cwd = newFolder()
+  writeFileSync(join(cwd, 'sleep.sql'), 'SELECT pg_sleep(0.25)')
+  const flags = `-n -f sleep.sql -T 600 -c ${2 * Math.round(waitMs / 250)}`.split(' ')
+  ofTest(new ServerProcess([postgresProgram('pgbench'), ...flags, urlAt(port)], { cwd }))
 }
 
 /** Certificates for a server at 127.0.0.1 and for a client, of one authority. */

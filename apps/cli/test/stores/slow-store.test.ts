@@ -1,7 +1,7 @@
 // @module-tag extended
 /** A real PostgreSQL works, but badly, for longer than the outage time. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { needs, startPostgres, urlAt } from './servers.ts'
+import { needs, overload, startPgBouncer, startPostgres, startSlowPath, urlAt } from './servers.ts'
 import { Service } from './service.ts'
 
 const OUTAGE_MS = 30_000
@@ -24,3 +24,32 @@ needs('initdb').each([
   service.expectNoHarm()
   await service.goesOn()
 })
+
+const SHORT_OUTAGE_MS = 15_000
+
+async function outlast(port: number, slowDown: () => void): Promise<void> {
+  const service = new Service({ url: urlAt(port), outageMs: SHORT_OUTAGE_MS })
+  for (let added = 0; added < 3; added += 1) service.add()
+  await service.goesOn()
+  slowDown()
+  await delay(3 * SHORT_OUTAGE_MS)
+  service.expectNoHarm()
+  await service.goesOn()
+  service.expectOneHolder()
+}
+
+needs('initdb', 'pgbouncer').each([3_500, 6_250])(
+  'no lock is lost when each query waits %d ms in PgBouncer (skipped where that is not installed)',
+  async (waitMs) => {
+    const { port } = await startPgBouncer((await startPostgres()).port)
+    await outlast(port, () => overload(port, waitMs))
+  },
+)
+
+needs('initdb')(
+  'no lock is lost when each round trip takes 3.5 s (skipped where PostgreSQL is not installed)',
+  async () => {
+    const { port, slowBy } = await startSlowPath((await startPostgres()).port)
+    await outlast(port, () => slowBy(3_500))
+  },
+)

@@ -73,7 +73,7 @@ export const storeCopyPlants: readonly Bug[] = [
   {
     name: 'members-never-read',
     file: `${folder}/by-store/requests.ts`,
-    find: 'visibility.readAt ?? register.askedAt + readIntervalMs',
+    find: 'visibility.readAt ?? (isWriter ? writeAt : register.askedAt + readIntervalMs)',
     replace: 'visibility.readAt ?? Infinity',
     note: 'only the member that writes looks at its store',
     schedule: 'member-on-a-copy',

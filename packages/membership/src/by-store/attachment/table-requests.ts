@@ -145,8 +145,10 @@ function nextWrite(state: StoreState, table: OpenTable, source: AttachmentSource
 
 function send(state: StoreState, operation: TableOperation): void {
   const { attachment, register, self, now } = state
-  // No lease depends on it, so a slow store gets more time with each attempt.
-  const withinMs = requestMs(storeTiming(state)) * 2 ** Math.min(3, attachment.failure?.count ?? 0)
+  // No lease depends on it, and after a timeout the whole table is read again. So a slow store gets more time.
+  const backedOffMs =
+    requestMs(storeTiming(state)) * 2 ** Math.min(3, attachment.failure?.count ?? 0)
+  const withinMs = Math.max(backedOffMs, register.failure ? 0 : 3 * register.lastTookMs)
   const timeline = attachment.table ? attachment.table.timeline : state.timeline.seen
   register.requests += 1
   const request = register.requests

@@ -14,8 +14,8 @@ const SLOTS_MAX = 32_768
 const SORTED_MAX = 10_000
 /** Marks a free slot. */
 const FREE = -1
-/** No slot. */
-const NONE = -1
+/** The result of `slotOf` for a full bucket without the key. */
+const FULL = ~SLOTS_MAX
 
 /**
  * A map from whole numbers, for entries that come and go quickly. Each step takes constant time.
@@ -32,56 +32,53 @@ export class NumberMap<Value> {
   #shift = 0
   /** The entries that found no free slot. */
   #others = new ShardedMap<number, Value>()
+  #othersSize = 0
 
   constructor() {
     this.#resize(2 * SLOTS_OF_KEY)
   }
 
   get size(): number {
-    return this.#size + this.#others.size
+    return this.#size + this.#othersSize
   }
 
   /** The value of this key. `undefined` when the map does not have the key. */
   get(key: number): Value | undefined {
-    const slot = this.#find(key, key)
-    if (slot !== NONE) return this.#values[slot]
-    return this.#others.size === 0 ? undefined : this.#others.get(key)
+    const slot = slotOf(key, this.#keys, this.#shift)
+    if (slot >= 0) return this.#values[slot]
+    return this.#othersSize === 0 ? undefined : this.#others.get(key)
   }
 
   /** True when the map has the key, whatever its value. */
   has(key: number): boolean {
-    return this.#find(key, key) !== NONE || this.#isOther(key)
-  }
-
-  #isOther(key: number): boolean {
-    return this.#others.size > 0 && this.#others.has(key)
+    if (slotOf(key, this.#keys, this.#shift) >= 0) return true
+    return this.#othersSize > 0 && this.#others.has(key)
   }
 
   /** Adds an entry, or replaces the value of an existing one. */
   set(key: number, value: Value): void {
-    const present = this.#find(key, key)
-    if (present !== NONE) this.#values[present] = value
-    else if (this.#isOther(key)) this.#others.set(key, value)
-    else this.#add(key, value)
-  }
-
-  #add(key: number, value: Value): void {
-    const slot = this.#find(key, FREE)
-    if (slot === NONE) {
+    const slot = slotOf(key, this.#keys, this.#shift)
+    if (slot >= 0) this.#values[slot] = value
+    else if (slot === FULL || (this.#othersSize > 0 && this.#others.has(key))) {
       this.#others.set(key, value)
-      return
+      this.#othersSize = this.#others.size
+    } else {
+      this.#keys[~slot] = key
+      this.#values[~slot] = value
+      this.#size += 1
+      const slots = this.#keys.length
+      if (this.#size * 3 > slots * 2 && slots < SLOTS_MAX) this.#resize(slots * 2)
     }
-    this.#keys[slot] = key
-    this.#values[slot] = value
-    this.#size += 1
-    const slots = this.#keys.length
-    if (this.#size * 3 > slots * 2 && slots < SLOTS_MAX) this.#resize(slots * 2)
   }
 
   /** Returns false when there was no such entry. */
   delete(key: number): boolean {
-    const slot = this.#find(key, key)
-    if (slot === NONE) return this.#others.size > 0 && this.#others.delete(key)
+    const slot = slotOf(key, this.#keys, this.#shift)
+    if (slot < 0) {
+      const isOther = this.#othersSize > 0 && this.#others.delete(key)
+      if (isOther) this.#othersSize -= 1
+      return isOther
+    }
     this.#keys[slot] = FREE
     this.#values[slot] = undefined
     this.#size -= 1
@@ -93,6 +90,7 @@ export class NumberMap<Value> {
   /** Deletes all entries. */
   clear(): void {
     this.#others = new ShardedMap()
+    this.#othersSize = 0
     this.#keys = []
     this.#resize(2 * SLOTS_OF_KEY)
   }
@@ -114,7 +112,7 @@ export class NumberMap<Value> {
     if (this.size <= SORTED_MAX) return yield* this.keys()
     // An entry changes its slot only in a resize, which leaves this array as it is.
     const [keys, shift] = [this.#keys, this.#shift]
-    for (const key of this.#others.keys()) if (this.#find(key, key, keys, shift) === NONE) yield key
+    for (const key of this.#others.keys()) if (slotOf(key, keys, shift) < 0) yield key
     for (let step = 0; step < keys.length; step += SLOTS_OF_KEY) {
       // In the order of their hashes, the keys would overfill the first buckets of a map that receives them.
       const first = Math.imul(step, 0x9e3779b1) & (keys.length - 1)
@@ -138,16 +136,6 @@ export class NumberMap<Value> {
     return values
   }
 
-  /** The slot with this content among those of the key. */
-  #find(key: number, content: number, keys = this.#keys, shift = this.#shift): number {
-    // Neighbouring numbers get slots that are far from each other.
-    const first = (Math.imul(key, 0x9e3779b1) >>> shift) << SLOT_BITS
-    for (let slot = first; slot < first + SLOTS_OF_KEY; slot += 1) {
-      if (keys[slot] === content) return slot
-    }
-    return NONE
-  }
-
   #resize(slots: number): void {
     const keys = this.#keys
     const values = this.#values
@@ -156,7 +144,20 @@ export class NumberMap<Value> {
     this.#shift = 32 - Math.log2(slots / SLOTS_OF_KEY)
     this.#size = 0
     for (let at = 0; at < keys.length; at += 1) {
-      if (keys[at] !== FREE) this.#add(keys[at] as number, values[at] as Value)
+      if (keys[at] !== FREE) this.set(keys[at] as number, values[at] as Value)
     }
   }
+}
+
+/** The slot of the key. Without one, the complement of a free slot of its bucket, or else `FULL`. */
+function slotOf(key: number, keys: readonly number[], shift: number): number {
+  // Neighbouring numbers get slots that are far from each other.
+  const first = (Math.imul(key, 0x9e3779b1) >>> shift) << SLOT_BITS
+  let free = FULL
+  for (let slot = first; slot < first + SLOTS_OF_KEY; slot += 1) {
+    const found = keys[slot]
+    if (found === key) return slot
+    if (found === FREE && free === FULL) free = ~slot
+  }
+  return free
 }

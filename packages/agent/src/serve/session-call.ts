@@ -37,7 +37,7 @@ export function makeCall(session: Session, recipes: RecipeCalls, open: OpenCall,
   const [before, attempt]: [Attempt | undefined, Attempt] = [attempts.get(lock), { end }]
   attempts.set(lock, attempt)
   if (before?.result) before.end(before.result)
-  const number = session.nextNumber()
+  const number = session.machine.nextNumber()
   // The recipes number their locks by the same counter.
   if (lock.first === open) lock.number = number
   const call = lockCallOf(open, lock, number)
@@ -59,19 +59,18 @@ export function makeCall(session: Session, recipes: RecipeCalls, open: OpenCall,
     if (isAgain) makeCall(session, recipes, open, emit)
     else end(attempt.result)
   }
-  session.call(
+  session.call({
+    kind: 'call',
     call,
-    {
+    listener: {
       resource: lock.resource,
       heardBlocking: (mode, range) => emit({ kind: 'blocking', lock, mode, ...endsOf(range) }),
       heardUnlocked: () => emit({ kind: 'unlocked', lock }),
       heardLost: (why) => emit({ kind: 'lost', lock, why: endCauseOf(why) }),
     },
-    (completion) => void onCompleted(callResultOf(completion)),
-    holds && {
-      waiter: { holds: recipes.numbersOf(holds), inferredSince: inferredSince(open.line) },
-    },
-  )
+    onEnd: (completion) => void onCompleted(callResultOf(completion)),
+    waiter: holds && { holds: recipes.numbersOf(holds), inferredSince: inferredSince(open.line) },
+  })
 }
 
 function pathOf({ resource, parent }: ProgramLock): ResourceName {

@@ -29,8 +29,12 @@ export function withClusterCheck(port: SessionPort, check: Check): CheckedPort {
   const refuse = (detail: string): void =>
     receiver?.onEvents([{ kind: 'closed', reason: 'refused', detail }])
   const onEvents = (events: readonly SessionEvent[]): void => {
-    const lease = events.findLast(isLease)
-    clusterId ??= events.find((one): one is Pong => isLease(one) && 'clusterId' in one)?.clusterId
+    let lease: Pong | undefined
+    for (const event of events) {
+      if (event.kind !== 'pong' || !isLease(event)) continue
+      lease = event
+      clusterId ??= event.clusterId
+    }
     const verdict = lease && !held ? check.onLease(clusterId) : undefined
     if (verdict !== undefined) held = []
     void verdict?.then((detail) => {
@@ -68,7 +72,7 @@ export async function askForLease(
   port: SessionPort,
   signal: AbortSignal,
 ): Promise<Pong | undefined> {
-  const { promise, resolve } = Promise.withResolvers<SessionEvent | undefined>()
+  const { promise, resolve } = Promise.withResolvers<Pong | undefined>()
   const giveUp = (): void => resolve(undefined)
   signal.addEventListener('abort', giveUp)
   if (signal.aborted) giveUp()
@@ -87,6 +91,6 @@ export async function askForLease(
   return answer && isLease(answer) ? answer : undefined
 }
 
-function isLease(event: SessionEvent): event is Pong {
-  return event.kind === 'pong' && event.authorityMs > 0
+function isLease({ authorityMs }: Pong): boolean {
+  return authorityMs > 0
 }

@@ -81,8 +81,15 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
 
   protected abstract execute(output: Output): void
 
+  protected receive(connection: number, events: readonly SessionEvent[], now: Instant): void {
+    for (const event of events) this.#machine.handle({ kind: 'event', connection, event }, now)
+  }
+
   /** Runs when the event loop calls this driver. */
   protected onTurn?(): void
+
+  /** Runs when the machine has ended, and its connections are closed. */
+  protected onStopped?(): void
 
   /** Runs after the last output. */
   protected onExecuted?(): void
@@ -112,7 +119,7 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     if (this.isExecuting) return
     this.isExecuting = true
     for (let outputs = this.#machine.drain(); outputs.length > 0; outputs = this.#machine.drain())
-      for (const output of outputs) this.#carryOut(output as ConnectionOutput)
+      this.#carryOut(outputs as readonly ConnectionOutput[])
     this.isExecuting = false
     // Between two connections nothing else keeps the process alive.
     if (!keepsDeadline) this.#alarm.set(this.#machine.deadline(), this.#ports.size === 0)
@@ -120,12 +127,14 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     this.onExecuted?.()
   }
 
-  #carryOut(output: ConnectionOutput): void {
-    if (output.kind === 'send') this.#ports.get(output.connection)?.send(output.call)
-    else if (output.kind === 'hang-up') this.#hangUp(output.connection)
-    else if (output.kind === 'dial') void this.#dialNext(output.from)
-    else if (output.kind === 'dial-link') void this.#openLink(output.node, output.status)
-    else this.execute(output)
+  #carryOut(outputs: readonly ConnectionOutput[]): void {
+    for (const output of outputs) {
+      if (output.kind === 'send') this.#ports.get(output.connection)?.send(output.call)
+      else if (output.kind === 'hang-up') this.#hangUp(output.connection)
+      else if (output.kind === 'dial') void this.#dialNext(output.from)
+      else if (output.kind === 'dial-link') void this.#openLink(output.node, output.status)
+      else this.execute(output)
+    }
   }
 
   unref(): void {
@@ -148,10 +157,7 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
     if (this.#isStopping) return
     this.#closing.abort()
     for (const connection of [...this.#ports.keys()]) this.#hangUp(connection)
-  }
-
-  protected get isStopped(): boolean {
-    return this.#closing.signal.aborted
+    this.onStopped?.()
   }
 
   protected listen(connection: number = FIRST): void {
@@ -160,7 +166,7 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
       // One reading of the clock serves all events, because no code of the program runs between them.
       const now = this.clock.now()
       this.catchUp(now)
-      for (const event of events) this.#machine.handle({ kind: 'event', connection, event }, now)
+      this.receive(connection, events, now)
       this.executeAll()
     }
     this.#ports.get(connection)?.receive({

@@ -18,6 +18,7 @@
 
 import { keyOf } from '@holdfast/lock-engine/internal'
 import {
+  type CompletionEvent,
   KeptUses,
   type LockEnd,
   type LockMode,
@@ -144,13 +145,14 @@ export class KeptLock implements KeptLockLink {
     if (this.#uses?.isIdle !== true) return
     this.leave()
     const home = this.#home
-    const call = { kind: 'unlock', call: home.nextNumber(), lock: this.#number } as const
-    home.call(call, this, (completion) => {
+    const call = { kind: 'unlock', call: home.machine.nextNumber(), lock: this.#number } as const
+    const onEnd = (completion: CompletionEvent): void => {
       // A revocation may race with the unlock, which the node then refuses.
       if (completion.outcome === 'unlocked' || completion.outcome === 'lost' || this.#isLost) return
       const subject = { resource: this.resource, mode: this.#mode }
       home.host.onCallbackError(outcomeError(subject, completion, home.ended))
-    })
+    }
+    home.call({ kind: 'call', call, listener: this, onEnd })
   }
 
   /** Unlocks the lock now, or after the current use. */

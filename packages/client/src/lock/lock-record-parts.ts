@@ -49,8 +49,6 @@ export interface Extras {
   stop?: Error
   onStop?: (reason: Error) => void
   caller?: Task
-  /** How many unlocks have no answer yet. */
-  unlocksPending?: number
 }
 
 /** The kept lock, as seen by the record of one use. It forwards the lock's events to the current use. */

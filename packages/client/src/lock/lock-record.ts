@@ -23,7 +23,7 @@ import { withCallerStack, withoutStack } from '../base/caller-stack.ts'
 import { shareClass } from '../base/copies.ts'
 import { LockLostError, type LockSubject, LockUnlockedError } from '../base/errors.ts'
 import type { Task } from '../session/running-tasks.ts'
-import type { Session, Settle } from '../session/session.ts'
+import type { Session } from '../session/session.ts'
 import type { Waiter } from '../session/task-reporter.ts'
 import { BlockingNotices, type Notice, runLockCallback } from './blocking-notices.ts'
 import type { CancelFlags, ConvertFlags, UnlockFlags } from './granted-lock-options.ts'
@@ -40,6 +40,7 @@ import {
 } from './lock-record-parts.ts'
 import { LockTreeNode, willBeRefused, willKeep } from './lock-tree-node.ts'
 import { lockOptions, OF_CANCEL, OF_UNLOCK } from './option-names.ts'
+import { PendingCall, type Settler } from './pending-call.ts'
 import { traceEnd } from './traces.ts'
 
 /** The state behind each lock. `enqueue` returns it as a `LockHandle`, and `acquire` wraps it in a `Lock`. */
@@ -52,12 +53,14 @@ export class LockRecord implements LockHandle, LockListener {
   lastMode: LockMode
   #token: bigint | undefined
   #phase: Phase = 'requested'
+  /** How many unlocks have no answer yet. */
+  #unlocksPending = 0
   #kept: KeptLockLink | undefined
   #extras: Extras | undefined
 
   /** Only the next use of a kept lock gives a `number`, because the session has that lock already. */
   constructor(home: Session, resource: ResourceName, mode: LockMode, number?: number) {
-    this.number = number ?? home.nextNumber()
+    this.number = number ?? home.machine.nextNumber()
     this.resource = resource
     this.home = home
     this.lastMode = mode
@@ -73,11 +76,11 @@ export class LockRecord implements LockHandle, LockListener {
     return child
   }
 
-  /** Asks for the lock. `settle` gets the one completion. */
-  begin(call: FirstCall, settle: Settle, kept?: KeptLockLink, waiter?: Waiter): void {
+  /** Asks for the lock. */
+  begin(call: FirstCall, settler: Settler, kept?: KeptLockLink, waiter?: Waiter): void {
     this.#kept = kept
     if (call.owner !== undefined) this.#ensureExtras().owner = call.owner
-    this.call(call, settle, undefined, waiter)
+    this.call(call, settler, waiter)
   }
 
   /** Asks for the lock, for a program that uses this handle from the beginning. */
@@ -107,14 +110,14 @@ export class LockRecord implements LockHandle, LockListener {
 
   /** Frees the lock synchronously. Returns false when the caller has to send an unlock. */
   freeNow(): boolean {
-    if (this.#phase !== 'granted' || this.#unlocksPending() > 0) return false
+    if (this.#phase !== 'granted' || this.#unlocksPending > 0) return false
     if (this.#kept === undefined) {
       if (!this.home.freeNow(this.number)) return false
     } else {
       if (!this.home.isLeaseValid() || !this.#kept.endUse()) return false
       // The lock gets a new number for its next use, so that late calls on this handle cannot change that use.
       this.#kept = undefined
-      this.number = this.home.nextNumber()
+      this.number = this.home.machine.nextNumber()
     }
     this.#phase = 'unlocked'
     // Only this thread could grant the lock again, so this is early enough.
@@ -133,10 +136,6 @@ export class LockRecord implements LockHandle, LockListener {
   #ensureExtras(): Extras {
     this.#extras ??= {}
     return this.#extras
-  }
-
-  #unlocksPending(): number {
-    return this.#extras?.unlocksPending ?? 0
   }
 
   get completion(): Promise<Completion> {
@@ -243,7 +242,7 @@ export class LockRecord implements LockHandle, LockListener {
 
   /** True while an unlock of this lock, or of a subtree that has it, waits for its answer. */
   get #isUnlocking(): boolean {
-    return this.#unlocksPending() > 0 || this.#extras?.treeNode?.isUnlockingAbove === true
+    return this.#unlocksPending > 0 || this.#extras?.treeNode?.isUnlockingAbove === true
   }
 
   get signal(): AbortSignal {
@@ -276,6 +275,11 @@ export class LockRecord implements LockHandle, LockListener {
 
   get isUnlocked(): boolean {
     return this.#phase === 'unlocked'
+  }
+
+  /** True if the lock is lost or unlocked. */
+  get isGone(): boolean {
+    return this.#phase !== 'granted' && this.#phase !== 'requested'
   }
 
   /** Throws `LockLostError` or `LockUnlockedError` unless the lock is held at this moment. */
@@ -329,45 +333,50 @@ export class LockRecord implements LockHandle, LockListener {
   }
 
   #numbers(): { readonly call: number; readonly lock: number } {
-    return { call: this.home.nextNumber(), lock: this.number }
+    return { call: this.home.machine.nextNumber(), lock: this.number }
   }
 
-  #callAndWait(call: LockCall): Promise<Completion> {
-    return new Promise((resolve) => this.call(call, undefined, resolve))
+  #callAndWait(given: LockCall): Promise<Completion> {
+    return new Promise((resolve) => {
+      const settle: Settler['settle'] = (end, call) => resolve(completionOf(call, end))
+      this.call(withOwnValue(given), { settle }, resolve)
+    })
   }
 
-  /** Makes a call on this lock. `settle` gets the one completion, and `resolve` its public form. */
-  call(
-    given: LockCall,
-    settle?: Settle,
-    resolve?: (end: Completion) => void,
-    waiter: Waiter | undefined = resolve,
-  ): void {
-    const call = withOwnValue(given)
+  /** Makes a call on this lock. */
+  call(call: LockCall, settler: Settler, waiter?: Waiter): void {
+    const pending = new PendingCall(call, this, this.#kept ?? this, settler)
+    pending.waiter = waiter
     const givesUp = call.kind === 'unlock' && call.subtree !== 'below'
     if (givesUp && this.#extras?.treeNode !== undefined) this.#endUseBelow()
-    if (givesUp) this.#ensureExtras().unlocksPending = this.#unlocksPending() + 1
-    const goesDown = call.kind === 'convert' && this.#noteConversion(call)
+    if (givesUp) this.#unlocksPending += 1
+    pending.isDown = call.kind === 'convert' && this.#noteConversion(call)
     // A use in which the program converts, cancels or unlocks a kept lock is its last.
     if (call.kind !== 'request') this.#kept?.leave()
     // Invariant: the signal has aborted before the unlock is sent. A signal that nobody has read costs nothing.
     if (givesUp && this.#extras?.controller && !willKeep(call, this.#descendants))
       this.abortSignal()
-    const finish = (event: CompletionEvent): void => {
-      if (givesUp) this.#ensureExtras().unlocksPending = this.#unlocksPending() - 1
-      if (call.kind === 'convert')
-        this.#extras?.conversions?.splice(this.#extras.conversions.indexOf(call), 1)
-      this.#applyCompletion(call, event)
-      const onCompletion = this.#extras?.onCompletion
-      const end = onCompletion ? this.home.unlessExpired(event) : event
-      if (onCompletion) runLockCallback(this, () => onCompletion(completionOf(call, end)))
-      settle?.(event)
-      resolve?.(completionOf(call, end))
-    }
     const freesSubtree =
       call.kind === 'unlock' && call.subtree !== undefined && !willBeRefused(call)
-    const onEnd = freesSubtree ? this.#extras?.treeNode?.beginUnlock(finish) : undefined
-    this.home.call(call, this.#kept ?? this, onEnd ?? finish, { isDown: goesDown, waiter })
+    const treeNode = freesSubtree ? this.#extras?.treeNode : undefined
+    if (treeNode) pending.onEnd = treeNode.beginUnlock((end) => this.onCompleted(pending, end))
+    this.home.call(pending)
+  }
+
+  /** Notes the state of the lock after a call. The session reports separately when the lock is gone. */
+  onCompleted({ call, settler }: PendingCall, event: CompletionEvent): void {
+    if (call.kind === 'unlock' && call.subtree !== 'below') this.#unlocksPending -= 1
+    if (call.kind === 'convert')
+      this.#extras?.conversions?.splice(this.#extras.conversions.indexOf(call), 1)
+    this.#extras?.notices?.onGrant()
+    if (event.outcome === 'granted') this.#applyGrant(call, event)
+    else if (this.#phase !== 'requested' && event.mode) this.#applyFailure(event.mode, event)
+    else if (this.#phase === 'requested' && (call.kind === 'request' || call.kind === 'adopt'))
+      this.#extras?.treeNode?.leave()
+    const onCompletion = this.#extras?.onCompletion
+    const end = onCompletion ? this.home.unlessExpired(event) : event
+    if (onCompletion) runLockCallback(this, () => onCompletion(completionOf(call, end)))
+    settler.settle(end, call)
   }
 
   /** Returns true for a down-conversion, however the pending ones end. */
@@ -399,17 +408,8 @@ export class LockRecord implements LockHandle, LockListener {
     return certain
   }
 
-  /** Notes the state of the lock after a call. The session reports separately when the lock is gone. */
-  #applyCompletion(call: LockCall, event: CompletionEvent): void {
-    this.#extras?.notices?.onGrant()
-    if (event.outcome === 'granted') this.#applyGrant(call, event)
-    else if (this.#phase !== 'requested') this.#applyFailure(event)
-    else if (call.kind === 'request' || call.kind === 'adopt') this.#extras?.treeNode?.leave()
-  }
-
   /** A conversion may fail after it has given up its old mode, or after a lost master has carried it out. */
-  #applyFailure({ mode, range, token }: CompletionEvent): void {
-    if (mode === undefined) return
+  #applyFailure(mode: LockMode, { range, token }: CompletionEvent): void {
     if (this.#extras !== undefined || range !== undefined) this.#ensureExtras().range = range
     if (mode !== this.lastMode || token !== undefined) this.#token = newerToken(this.#token, token)
     if (mode === this.lastMode) return
@@ -435,7 +435,7 @@ export class LockRecord implements LockHandle, LockListener {
   heardUnlocked(): void {
     this.#end('unlocked')
     // No listener can run any more. In a burst this record would keep them until a full collection.
-    if (this.#extras?.unlocksPending && this.#phase === 'unlocked')
+    if (this.#extras && this.#unlocksPending > 0 && this.#phase === 'unlocked')
       this.#extras.controller = undefined
     this.#extras?.notices?.clear()
   }
@@ -451,7 +451,7 @@ export class LockRecord implements LockHandle, LockListener {
     this.#extras?.onEnd?.()
     if (!wasGranted || loss === undefined) this.#extras?.treeNode?.leave()
     if (wasGranted) traceEnd(this, this.lastMode, loss)
-    this.abortSignal()
+    if (this.#extras !== undefined) this.abortSignal()
   }
 
   heardBlocking(wanted: LockMode, range?: LockRange): void {

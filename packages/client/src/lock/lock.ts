@@ -5,6 +5,7 @@ import { inspect } from 'node:util'
 import { givesUp } from '@holdfast/lock-engine/internal'
 import { unknownOption } from '@holdfast/primitives/internal'
 import type {
+  CompletionEvent,
   LockCall,
   LockMode,
   LockRange,
@@ -32,6 +33,7 @@ import { type LockspaceDefaults, withDefaults } from './defaults.ts'
 import type { ConvertOptions, UnlockOptions } from './granted-lock-options.ts'
 import type { Completion, LockHandle } from './lock-handle.ts'
 import type { LockRecord } from './lock-record.ts'
+import { withOwnValue } from './lock-record-parts.ts'
 import { lockOptions, OF_CONVERT, OF_LOCK_CONVERT, OF_UNLOCK } from './option-names.ts'
 import { readValue, type ValueReading, type ValueType } from './values.ts'
 
@@ -211,48 +213,47 @@ export class GrantedLock implements Lock {
   unlock(options?: UnlockOptions): Promise<void> {
     if (options === undefined && this.handle.freeNow()) return RESOLVED
     if (this.#unlocking !== undefined) return this.#unlocking
-    const { promise, resolve, reject } = Promise.withResolvers<void>()
+    const ending = Promise.withResolvers<void>()
     // An abort listener of a lock below may call this method again, before `#unlock` returns.
-    this.#unlocking = promise
+    this.#unlocking = ending.promise
     try {
-      this.#unlock(lockOptions(options, OF_UNLOCK), (error) =>
-        error === undefined ? resolve() : reject(error),
-      )
+      this.#unlock(options === undefined ? options : lockOptions(options, OF_UNLOCK), ending)
     } catch (error) {
       this.#unlocking = undefined
-      reject(error)
+      ending.reject(error)
     }
-    return promise
+    return ending.promise
   }
 
-  /** Unlocks the lock. Calls `end` with the error, if there is one. */
-  #unlock(options: UnlockOptions | undefined, end: (error?: Error) => void): void {
+  #unlock(options: UnlockOptions | undefined, ending: PromiseWithResolvers<void>): void {
     const { handle } = this
-    const onGone = (): void => end(handle.lostError() ?? this.#errorIfUnwritten(options))
-    if (handle.lostError() !== undefined || handle.isUnlocked) {
+    const end = (error: Error | undefined): void =>
+      error === undefined ? ending.resolve() : ending.reject(error)
+    if (handle.isGone) {
       handle.endUse()
-      onGone()
+      end(handle.lostError() ?? this.#errorIfUnwritten(options))
       return
     }
-    const { home, number: lock } = handle
-    const call = { kind: 'unlock', call: home.nextNumber(), lock } as const
-    handle.call(options === undefined ? call : withOptions(call, options), (completion) => {
-      if (completion.outcome === 'unlocked') {
-        this.#unlocking = RESOLVED
-        end()
-      } else if (completion.outcome === 'unknown') {
-        this.#unlocking = RESOLVED
-        end(outcomeError(handle.subject(), completion, home.ended))
-      }
-      // During the call the lock was lost, or unlocked together with one above it.
-      else if (handle.lostError() !== undefined) end(this.#lostDuring(options))
-      else if (handle.isUnlocked) onGone()
-      else {
-        // The node refused the call and changed nothing. The program still has the lock, and may try again.
-        this.#unlocking = undefined
-        end(outcomeError(handle.subject(), completion, home.ended))
-      }
+    const call = {
+      kind: 'unlock',
+      call: handle.home.machine.nextNumber(),
+      lock: handle.number,
+    } as const
+    handle.call(options === undefined ? call : withOwnValue(withOptions(call, options)), {
+      settle: (completion) => end(this.#onUnlockEnded(completion, options)),
     })
+  }
+
+  /** Returns the error of the unlock, if there is one. */
+  #onUnlockEnded(end: CompletionEvent, options: UnlockOptions | undefined): Error | undefined {
+    const { handle } = this
+    if (end.outcome === 'unlocked' || end.outcome === 'unknown') this.#unlocking = RESOLVED
+    // During the call the lock was lost, or unlocked together with one above it.
+    else if (handle.isGone) return this.#lostDuring(options) ?? this.#errorIfUnwritten(options)
+    // The node refused the call and changed nothing. The program still has the lock, and may try again.
+    else this.#unlocking = undefined
+    if (end.outcome === 'unlocked') return undefined
+    return outcomeError(handle.subject(), end, handle.home.ended)
   }
 
   /** The error for a lock that was lost during a call. The node may have carried the call out before. */

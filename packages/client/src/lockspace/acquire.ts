@@ -32,6 +32,7 @@ import type { LockHandle } from '../lock/lock-handle.ts'
 import { LockRecord } from '../lock/lock-record.ts'
 import type { FirstCall } from '../lock/lock-record-parts.ts'
 import { lockOptions, OF_ACQUIRE, OF_ORPHAN } from '../lock/option-names.ts'
+import type { Settler } from '../lock/pending-call.ts'
 import type { AcquireOptions, EnqueueOptions } from '../lock/request-options.ts'
 import { INNER_TRY, isTraced, traceAcquire } from '../lock/traces.ts'
 import { DESPITE_DRAIN } from '../manager/drain.ts'
@@ -97,7 +98,7 @@ export function firstCall(
   const { space, name, path } = resource
   const call: Record<string, unknown> = {
     kind,
-    call: home.nextNumber(),
+    call: home.machine.nextNumber(),
     lock: number,
     resource: path === undefined ? resource : { space, name },
     mode: lastMode,
@@ -165,7 +166,7 @@ const DRAINING = {
     'this program has called `close`, and takes no new work. If running work needs this call, wrap it in `asRunningWork`',
 } as const
 
-class Acquisition extends WaitingCall<Lock> {
+class Acquisition extends WaitingCall<Lock> implements Settler {
   readonly #context: LockspaceContext
   readonly #kind: FirstCall['kind']
   readonly #name: string
@@ -173,6 +174,7 @@ class Acquisition extends WaitingCall<Lock> {
   readonly #caller = enclosingTask()
   /** The lock of the attempt that is under way. */
   #lock: LockRecord | undefined
+  #kept: KeptLock | undefined
   #isRedemption = false
   #retries = 0
   /** Until when this request may still be queued in a lost session, too. */
@@ -194,8 +196,8 @@ class Acquisition extends WaitingCall<Lock> {
 
   start(redemption?: Redemption): Promise<Lock> {
     const outcome = this.wait(!this.#options.parent && !redemption)
-    this.manager.tasks.noteCaller(this.resolve)
     const { drain, tasks } = this.manager
+    if (tasks.usesContext) tasks.noteCaller(this.resolve)
     if (drain.hasBegun && !tasks.isAtWork(this.#caller))
       this.onDrain(this.#send.bind(this, redemption, outcome))
     else this.#send(redemption, outcome)
@@ -258,7 +260,7 @@ class Acquisition extends WaitingCall<Lock> {
   #submit(): void {
     if (!this.resolve) return
     try {
-      const parent = parentOf(this.#context, this.#options.parent)
+      const parent = this.#parent
       // A lost parent takes the locks below it with it, so no lock can be granted there.
       parent?.assertUsable()
       const unbound = this.#retries > 0 ? 'repeated' : 'new'
@@ -268,6 +270,12 @@ class Acquisition extends WaitingCall<Lock> {
     } catch (error) {
       this.fail(error)
     }
+  }
+
+  /** Throws `TypeError` for a wrong parent. */
+  get #parent(): LockRecord | undefined {
+    const { parent } = this.#options
+    return parent === undefined ? undefined : parentOf(this.#context, parent)
   }
 
   /** While no node is up, the call waits until its timeout or abort. */
@@ -285,15 +293,15 @@ class Acquisition extends WaitingCall<Lock> {
       context.assertOpen?.()
       const options = this.#optionsForNode()
       const resource = { space: context.space, name: this.#name }
-      const session = parentOf(context, options.parent)?.home ?? this.manager.last()
+      const session = this.#parent?.home ?? this.manager.last()
       const lock = newLock(context, session, resource, options)
       const call = firstCall(context, lock, options, DEFAULTS[this.#kind])
       if (!(AT_HOME in options)) session.machine.failover.mayUseLink = call.call
       this.manager.machine.scheduler.onAdmitted(call.call)
-      const kept = options.keep === true ? new KeptLock(context.manager.kept, lock) : undefined
+      this.#kept = options.keep === true ? new KeptLock(context.manager.kept, lock) : undefined
       this.#lock = lock
       if (this.#caller) lock.caller = this.#caller
-      lock.begin(call, (completion) => this.#settle(lock, completion, kept), kept, this.resolve)
+      lock.begin(call, this, this.#kept, this.resolve)
     } catch (error) {
       this.fail(error)
     }
@@ -320,7 +328,9 @@ class Acquisition extends WaitingCall<Lock> {
     else void this.#lock?.cancel()
   }
 
-  #settle(lock: LockRecord, completion: CompletionEvent, kept: KeptLock | undefined): void {
+  /** An attempt has ended. The next one begins no earlier. */
+  settle(completion: CompletionEvent): void {
+    const lock = this.#lock as LockRecord
     const { signal } = this.#options
     // The abort may still wait for its chunk.
     if (signal?.aborted) this.fail(signal.reason)
@@ -329,7 +339,7 @@ class Acquisition extends WaitingCall<Lock> {
       if (this.resolve && !this.#retry(lock.home, completion)) this.#onFailed(lock, completion)
       return
     }
-    kept?.granted(completion.token)
+    this.#kept?.granted(completion.token)
     const granted = new GrantedLock(lock, this.#context.defaults)
     if (this.resolve) this.end(granted)
     // `reject` has already unlocked an adopted lock, and a lock below another one.

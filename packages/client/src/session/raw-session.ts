@@ -116,7 +116,7 @@ class ToolSession extends SessionDriver implements RawSession {
   }
 
   send(numberless: NumberlessCall): number {
-    const call = { ...numberless, call: this.nextNumber() } as RawCall
+    const call = { ...numberless, call: this.machine.nextNumber() } as RawCall
     const early: SessionOutput[] = []
     this.#early = early
     this.putCall({ kind: 'call', call } as AskedOfLock)

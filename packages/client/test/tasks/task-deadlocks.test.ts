@@ -140,11 +140,17 @@ test.concurrent('a caller of the session can name the locks of its task', async 
   await using one = await testCluster(ON)
   const { handle } = await s(one).acquire('a')
   const { home, resource } = handle
-  const numbers = { lock: home.nextNumber(), call: home.nextNumber() }
+  const numbers = { lock: home.machine.nextNumber(), call: home.machine.nextNumber() }
   const flags = { alone: true, noQueue: false, useValue: false, notify: false }
   const call = { kind: 'request', ...numbers, ...flags, resource, mode: 'EX' }
   const end = await new Promise((onEnd) =>
-    home.call(call, { resource }, onEnd, { waiter: { holds: [handle.number] } }),
+    home.call({
+      kind: 'call',
+      call,
+      listener: { resource },
+      onEnd,
+      waiter: { holds: [handle.number] },
+    }),
   )
   expect(end.outcome).toBe('deadlock')
 })

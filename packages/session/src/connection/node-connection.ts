@@ -46,10 +46,11 @@ export class NodeConnection {
   /** How many calls may be unread. It narrows while the node is slow. */
   window: number = AHEAD_MAX
   readonly #put: Put
-  /** How many calls were sent, how many before the last ping, and how many the node has certainly read. */
-  sent = 0
+  /** How many calls the node may not have read yet. */
+  unread = 0
+  /** How many calls were sent, and how many before the last ping. */
+  #sent = 0
   #pinged = 0
-  #read = 0
   /** How many `reopened` are still to come. */
   #reopenings = 0
 
@@ -85,20 +86,19 @@ export class NodeConnection {
     if (this.end === undefined) this.#put({ kind: 'send', connection: this.number, call })
   }
 
-  get unread(): number {
-    return this.sent - this.#read
-  }
-
-  get wantsPing(): boolean {
-    return this.sent - this.#pinged >= this.window / PINGS_PER_WINDOW
+  /** Counts sent calls. Returns true when they need a ping. */
+  count(calls: number): boolean {
+    this.#sent += calls
+    this.unread += calls
+    return this.#sent - this.#pinged >= this.window / PINGS_PER_WINDOW
   }
 
   ping(now: Instant, call: number = OWN_CALL, report?: PingReport): void {
     if (this.end !== undefined) return
     // Round down, because a later send time would extend the lease.
     const sent = Math.floor(now)
-    this.#pinged = this.sent
-    this.lease.asked({ call, at: sent, after: this.sent, unread: this.unread })
+    this.#pinged = this.#sent
+    this.lease.asked({ call, at: sent, after: this.#sent, unread: this.unread })
     const { timeoutMs, renews, isJoint } = this
     this.send({
       kind: 'ping',
@@ -116,7 +116,7 @@ export class NodeConnection {
     this.isCurrent ||= pong.epoch !== undefined || (pong.version ?? 0) >= 9
     const ping = this.lease.answered(pong, now)
     if (ping === undefined) return undefined
-    this.#read = Math.max(this.#read, ping.after)
+    this.unread = Math.min(this.unread, this.#sent - ping.after)
     this.canGrant = pong.authorityMs > 0
     this.isRecovering = pong.isRecovering === true
     this.#resize(ping.unread, now - ping.at)

@@ -86,6 +86,8 @@ export function slackUntil({ extendedUntil, lastGrant }: LeaseState): Instant {
 }
 
 export class SessionLease {
+  /** When the lease expires: the later of the next two. */
+  until: Instant = NEVER
   baseUntil: Instant = NEVER
   /** The end of the extension that the program relies on, or of the lease that it has kept from its last route. */
   extendedUntil: Instant = NEVER
@@ -136,15 +138,14 @@ export class SessionLease {
 
   /** Continues a lease that another thread has been granted. */
   adopt({ baseUntil, extendedUntil, lastGrant }: LeaseState): void {
-    this.baseUntil = baseUntil
+    this.#set(baseUntil, extendedUntil)
     this.#grownTo = baseUntil
-    this.extendedUntil = extendedUntil
     this.lastGrant = lastGrant
   }
 
   /** Goes on relying on the last route's lease (C2). */
   keep(until: Instant): void {
-    this.extendedUntil = Math.max(this.extendedUntil, until)
+    this.#extendTo(until)
     this.isCatchingUp = !this.covers(until)
   }
 
@@ -153,8 +154,14 @@ export class SessionLease {
     return Math.max(this.baseUntil, this.offer.until) >= until
   }
 
-  get until(): Instant {
-    return Math.max(this.baseUntil, this.extendedUntil)
+  #set(baseUntil: Instant, extendedUntil: Instant): void {
+    this.baseUntil = baseUntil
+    this.extendedUntil = extendedUntil
+    this.until = Math.max(this.baseUntil, this.extendedUntil)
+  }
+
+  #extendTo(until: Instant): void {
+    this.#set(this.baseUntil, Math.max(this.extendedUntil, until))
   }
 
   /** When the session times out, even without locks, unless the node answers before. */
@@ -217,7 +224,7 @@ export class SessionLease {
   }
 
   onRegistered(): void {
-    this.extendedUntil = Math.max(this.extendedUntil, this.offer.until)
+    this.#extendTo(this.offer.until)
   }
 
   /** Returns true when the lease was extended. */
@@ -228,7 +235,7 @@ export class SessionLease {
   ): boolean {
     const until = this.#expiryOf(askedAt, forMs, lostMs)
     if (forMs === 0 || until <= this.baseUntil) return false
-    this.baseUntil = until
+    this.#set(until, this.extendedUntil)
     this.#confirmed = { at: askedAt, pauseMs: 0 }
     return true
   }
@@ -252,7 +259,7 @@ export class SessionLease {
     else if (update.kind === 'extended') {
       // The thread may be on another route, so this says nothing of the offer of this one (T2).
       const until = this.#expiryOf(update.at, update.forMs, this.#jumps.lostSince(update.at))
-      this.extendedUntil = Math.max(this.extendedUntil, until)
+      this.#extendTo(until)
     } else {
       this.#knownAt = Math.max(this.#knownAt, update.at)
       this.extend(update.at, update.authorityMs)
@@ -267,9 +274,8 @@ export class SessionLease {
 
   /** Treats a clock jump as elapsed time: for the current lease, and for every grant in flight. */
   age(lostMs: Millis, now: Instant): void {
-    this.baseUntil -= lostMs
+    this.#set(this.baseUntil - lostMs, this.extendedUntil - lostMs)
     this.#grownTo -= lostMs
-    this.extendedUntil -= lostMs
     this.offer = { ...this.offer, until: this.offer.until - lostMs }
     this.#jumps.add(lostMs, now)
     for (const ping of this.#pings) ping.lostMs = (ping.lostMs ?? 0) + lostMs

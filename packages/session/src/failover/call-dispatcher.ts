@@ -9,9 +9,8 @@ import type { Instant } from '@holdfast/primitives'
 import { AHEAD_MAX, NodeConnection } from '../connection/node-connection.ts'
 import { NodeSearch } from '../connection/node-search.ts'
 import type { FailoverOptions, FailoverOwner, Put } from '../connection/types.ts'
-import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type { Asked, AskedOfNode, CompletionEvent } from '../contract/session-types.ts'
-import { Ledger, type OpenCall } from '../ledger/ledger.ts'
+import { type Answered, Ledger, type OpenCall } from '../ledger/ledger.ts'
 import { Scheduler } from '../ledger/scheduler.ts'
 import type { Carrier } from '../ledger/session-lock.ts'
 import { type CallSink, Sender } from '../ledger/trees.ts'
@@ -42,7 +41,7 @@ export abstract class CallDispatcher implements CallSink, LinksContext {
   protected readonly owner: FailoverOwner
   protected readonly timeout: SessionTimeout
   /** Absent while the session has no keepalive thread. */
-  protected shared: SharedSession | undefined
+  shared: SharedSession | undefined
   /** `lost`: the route serves no more, although the home may be well. */
   protected phase: 'serving' | 'lost' | 'resuming' | 'over' = 'serving'
   protected replay: ReturnType<typeof replay> | undefined
@@ -56,7 +55,8 @@ export abstract class CallDispatcher implements CallSink, LinksContext {
     this.scheduler = options.scheduler ?? new Scheduler()
     this.search = options.search ?? new NodeSearch()
     this.ledger = new Ledger({
-      put: hasLinks ? this.#emit : owner.emit,
+      put: owner.emit,
+      onAnswered: (output) => this.#onAnswered(output),
       onSettled: (open, was) => this.scheduler.onSettled(this.senderOf(open), open, was),
     })
     this.conn = new NodeConnection(first, limits.guardMs, owner.put)
@@ -71,22 +71,17 @@ export abstract class CallDispatcher implements CallSink, LinksContext {
   call(asked: Asked, now: Instant): void {
     const { call } = asked
     const open = this.ledger.add(asked)
-    if (this.links !== undefined) this.#chooseLink(this.links, open, now)
+    const { lock } = open
+    if (call.kind === 'request' && lock !== undefined && call.call === this.mayUseLink) {
+      const isPlain = call.alone === true && call.parent === undefined && call.persistent !== true
+      if (isPlain) lock.sender = this.links?.senderFor(call.resource, now)
+    } else if (call.kind === 'open-space') this.links?.onOpening(call.space)
+    // Each later call on a lock, or below it, uses the link of its request.
+    open.sender = (call.kind === 'reserve' ? this.ledger.locks.get(call.held) : lock)?.sender
     // Status queries bypass the queue: a program makes them precisely when its calls are stuck.
     if (call.kind === 'query' && call.what === 'status' && this.conn.end === undefined)
       this.send(open, now)
     else this.scheduler.put(this.senderOf(open), open, now) // C4
-  }
-
-  /** Each later call on a lock, or below it, uses the link of its request. */
-  #chooseLink(links: Links, open: OpenCall, now: Instant): void {
-    const { lock, asked } = open
-    const { call } = asked
-    if (call.kind === 'request' && lock !== undefined && call.call === this.mayUseLink) {
-      const isPlain = call.alone === true && call.parent === undefined && call.persistent !== true
-      if (isPlain) lock.sender = links.senderFor(call.resource, now)
-    } else if (call.kind === 'open-space') links.onOpening(call.space)
-    open.sender = (call.kind === 'reserve' ? this.ledger.locks.get(call.held) : lock)?.sender
   }
 
   senderOf(user: { readonly sender: Carrier | undefined } | undefined): Sender {
@@ -109,10 +104,10 @@ export abstract class CallDispatcher implements CallSink, LinksContext {
     this.scheduler.putFirst(sender.current, open)
   }
 
-  readonly #emit = (output: SessionOutput): void => {
-    const asked: OwnQuery | undefined = output.kind === 'answered' ? output.asked : undefined
-    if (asked?.call.kind === 'open-space') this.links?.onOpened()
-    if (output.kind === 'answered' && asked?.onAnswer) asked.onAnswer(output.answer, this.now)
+  #onAnswered(output: Answered): void {
+    const { call, onAnswer }: OwnQuery = output.asked
+    if (call.kind === 'open-space') this.links?.onOpened()
+    if (onAnswer) onAnswer(output.answer, this.now)
     else this.owner.emit(output)
   }
 
@@ -149,17 +144,18 @@ export abstract class CallDispatcher implements CallSink, LinksContext {
 
   send(open: OpenCall, now: Instant): void {
     this.sendOn(this.conn, open, now)
-    if (this.conn.wantsPing) this.owner.ping(now)
+    if (this.conn.count(1)) this.owner.ping(now)
   }
 
   sendOn(conn: NodeConnection, open: OpenCall, now: Instant): void {
     if ('lock' in open.asked.call) this.timeout.beforeLockCall(this.conn, now)
     // The scheduler also sends between two inputs. After a take-over, the next replay sends the call.
-    const isOwn = this.shared?.enter() ?? true
+    const { shared } = this
+    const enters = shared?.depth === 0
+    if (enters) shared.enter()
     this.ledger.markSent(open)
-    if (isOwn) conn.send(open.asked.call)
-    this.leave(now)
-    conn.sent += 1
+    if (shared?.isTaken !== true) conn.send(open.asked.call)
+    if (enters) shared.leave(this.conn, now)
   }
 
   post(call: SessionCall): void {
@@ -169,7 +165,7 @@ export abstract class CallDispatcher implements CallSink, LinksContext {
   complete(completion: CompletionEvent, now: Instant): void {
     this.shared?.enter()
     this.owner.handleEvent(completion, now)
-    this.leave(now)
+    this.shared?.leave(this.conn, now)
   }
 
   run(sender: Sender, now: Instant): void {
@@ -184,8 +180,7 @@ export abstract class CallDispatcher implements CallSink, LinksContext {
       if (done === true) this.replay = undefined
       else if (value.kind === 'completion') this.complete(value, now)
       else this.conn.send(value)
-      if (done !== true) this.conn.sent += weightOf(value)
-      if (this.conn.wantsPing) this.owner.ping(now)
+      if (this.conn.count(done === true ? 0 : weightOf(value))) this.owner.ping(now)
     }
     this.scheduler.run(this.sender, now)
   }
@@ -195,10 +190,5 @@ export abstract class CallDispatcher implements CallSink, LinksContext {
     if (this.phase !== 'serving' || this.shared?.isTaken) return
     for (const open of this.ledger.calls.values())
       if (open.state === 'unsent') this.senderOf(open).sink.post(open.asked.call)
-  }
-
-  /** Ends a change of the ledger, so that the keepalive thread may take the session over again. */
-  leave(now: Instant): void {
-    this.shared?.leave(this.conn, now)
   }
 }

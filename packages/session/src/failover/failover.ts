@@ -108,11 +108,10 @@ export class FailoverManager extends CallDispatcher {
     return { phase: this.#next.isSearching ? 'searching' : resuming, isWatched }
   }
 
-  /** Begins an input. Returns false while the keepalive thread has the session. Call `leave` in any case. */
+  /** Begins an input. Returns false while the keepalive thread has the session. End it with `shared.leave` in any case. */
   enter(now: Instant): boolean {
     this.now = now
-    this.shared?.catchUp(this.conn, now)
-    if (this.shared?.enter() !== false || this.phase === 'over') return true
+    if (this.shared?.enter(this.conn, now) !== false || this.phase === 'over') return true
     if (this.isTaken) return false
     this.isTaken = true
     this.failOver()
@@ -143,33 +142,45 @@ export class FailoverManager extends CallDispatcher {
   // --- events --------------------------------------------------------------------------------------
 
   take(input: ConnectionInput, now: Instant): void {
+    if (input.kind === 'event') {
+      this.onEvent(input.connection, input.event, now)
+      return
+    }
     this.now = now
     this.#closing?.take(input, now)
     if (input.kind === 'link-dialed') this.links?.onDialed(input, now)
     if (this.phase === 'over') return
-    if (input.kind === 'event') this.#onEvent(input.connection, input.event, now)
-    else if (input.kind === 'disconnected') this.#onDisconnected(input, now)
+    if (input.kind === 'disconnected') this.#onDisconnected(input, now)
     else if (input.kind === 'dialed') this.#next.onDialed(input.connection)
     else if (input.kind === 'not-dialed') this.#next.onNotDialed(input.goesOn, now)
     else if (input.kind === 'clock-jumped')
       for (const conn of [this.conn, this.#next.conn])
         conn?.lease.age(input.lostMs ?? Infinity, now)
-    for (const event of this.timeout.takeDue(now)) if (!this.isTaken) this.#onOwnEvent(event, now)
-    if (input.kind !== 'event' || input.event.kind !== 'completion') this.#watch(now)
+    this.#passDelayed(now)
+    this.#watch(now)
   }
 
   /** A reopened connection keeps its number, so the candidate comes first. */
-  #onEvent(connection: number, event: SessionEvent, now: Instant): void {
-    const [{ conn }, next] = [this, this.#next.conn]
+  onEvent(connection: number, event: SessionEvent, now: Instant): void {
+    this.now = now
+    this.#closing?.take({ kind: 'event', connection, event }, now)
+    if (this.phase === 'over') return
+    const next = this.#next.conn
     if (connection === next?.number) {
       if (next.admits(event)) this.#onCandidateEvent(next, event, now)
-    } else if (connection === conn.number) {
-      if (conn.end === undefined && !this.isTaken) this.#onOwnEvent(event, now) // C2
     } else {
-      const link = this.links?.at(connection)
-      const isOwn = link !== undefined && this.links?.onEvent(link, event, now) === true
+      const isOwn =
+        connection === this.conn.number
+          ? this.conn.end === undefined // C2
+          : this.links?.onEvent(connection, event, now) === true
       if (isOwn && !this.isTaken) this.#onOwnEvent(event, now)
     }
+    if (this.timeout.isDelaying) this.#passDelayed(now)
+    if (event.kind !== 'completion' && event.kind !== 'queued') this.#watch(now)
+  }
+
+  #passDelayed(now: Instant): void {
+    for (const event of this.timeout.takeDue(now)) if (!this.isTaken) this.#onOwnEvent(event, now)
   }
 
   #onCandidateEvent(next: NodeConnection, event: SessionEvent, now: Instant): void {
@@ -179,8 +190,9 @@ export class FailoverManager extends CallDispatcher {
 
   #onOwnEvent(event: SessionEvent, now: Instant): void {
     const { kind } = event
-    if (this.timeout.delays(event, now)) return
-    if (kind === 'pong') this.#onPong(event, now)
+    if (this.timeout.isDelaying && this.timeout.delays(event, now)) return
+    if (kind === 'completion') this.owner.handleEvent(event, now)
+    else if (kind === 'pong') this.#onPong(event, now)
     else if (kind === 'registered') this.timeout.onRegistered(this.conn)
     else if (kind === 'resumed') this.#onResumed(now)
     else if (kind === 'route-lost') this.failOver()
@@ -213,7 +225,7 @@ export class FailoverManager extends CallDispatcher {
     this.owner.handleEvent(pong, now)
     this.links?.onHomePong(pong, at, now)
     // The calls since the last ping may fill a window that has just narrowed.
-    if (this.conn.wantsPing) this.owner.ping(now)
+    if (this.conn.count(0)) this.owner.ping(now)
   }
 
   #onClosed(event: Event<'closed'>, now: Instant): void {

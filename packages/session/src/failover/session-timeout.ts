@@ -18,6 +18,8 @@ const NOTHING: readonly SessionEvent[] = []
 
 export class SessionTimeout {
   readonly timeoutMs: Millis
+  /** False when no event waits, and none has to. */
+  isDelaying = false
   readonly #isInUse: () => boolean
   readonly #owner: FailoverOwner
   #calledAt: Instant = -Infinity
@@ -58,6 +60,7 @@ export class SessionTimeout {
   onPong({ offeredMs, extendedMs }: Event<'pong'>, conn: NodeConnection, now: Instant): void {
     this.#delaysUntil =
       offeredMs === undefined ? undefined : (this.#delaysUntil ?? now + REGISTER_MS)
+    this.isDelaying ||= offeredMs !== undefined
     if (extendedMs !== undefined) this.#report(conn)
   }
 
@@ -96,9 +99,9 @@ export class SessionTimeout {
 
   /** The delayed events that need wait no longer. */
   takeDue(now: Instant): readonly SessionEvent[] {
-    return this.#delayed.length > 0 && now >= (this.#delaysUntil ?? now)
-      ? this.#delayed.splice(0)
-      : NOTHING
+    if (now < (this.#delaysUntil ?? now)) return NOTHING
+    this.isDelaying = false
+    return this.#delayed.splice(0)
   }
 
   deadline(): Instant | undefined {

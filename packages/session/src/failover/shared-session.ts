@@ -45,9 +45,10 @@ export interface SharedMemory extends MirrorLog {
 export class SharedSession {
   /** True once the program has noticed that the thread has the session, and until its next `confirm`. */
   isTaken = false
+  /** How many calls of `enter` have had no `leave`. */
+  depth = 0
   readonly #memory: SharedMemory
   readonly #mirror: LedgerMirror
-  #depth = 0
   /** The lease expiry that the thread knows. */
   #publishedUntil: Instant | undefined
   readonly #facts: RouteFacts
@@ -59,20 +60,17 @@ export class SharedSession {
     ledger.mirror = this.#mirror
   }
 
-  catchUp({ lease }: NodeConnection, now: Instant): void {
-    for (const update of this.#memory.readNews(now)) lease.applyUpdate(update)
-  }
-
-  /** Call `leave` afterwards in any case. */
-  enter(): boolean {
-    if (this.#depth === 0 && !this.isTaken) this.isTaken = !this.#memory.claim()
-    this.#depth += 1
+  /** An input gives its connection, whose lease gets the thread's updates. Call `leave` afterwards in any case. */
+  enter(conn?: NodeConnection, now: Instant = 0): boolean {
+    if (conn) for (const update of this.#memory.readNews(now)) conn.lease.applyUpdate(update)
+    if (this.depth === 0 && !this.isTaken) this.isTaken = !this.#memory.claim()
+    this.depth += 1
     return !this.isTaken
   }
 
   leave(conn: NodeConnection, now: Instant): void {
-    this.#depth -= 1
-    if (this.#depth > 0 || this.isTaken) return
+    this.depth -= 1
+    if (this.depth > 0 || this.isTaken) return
     this.#mirror.compact()
     const { opened, attached, number: connection, lease } = conn
     const { baseUntil, extendedUntil, lastGrant } = lease

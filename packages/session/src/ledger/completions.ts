@@ -72,7 +72,6 @@ export function endedWithSession(asked: AskedOfLock | AskedOfNode): SessionOutpu
 
 /** Only the ledger needs `noted`. */
 export function withoutNoted(completion: CompletionEvent): CompletionEvent {
-  if (completion.noted === undefined) return completion
   const { noted: _, ...plain } = completion
   return plain
 }

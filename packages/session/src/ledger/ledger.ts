@@ -27,7 +27,6 @@ import {
   type MirroredLock,
   noteConverted,
   noteGranted,
-  parentOf,
   pathOf,
   SessionLock,
 } from './session-lock.ts'
@@ -35,7 +34,7 @@ import {
 export type OpenSpace = Extract<PlainCall, { readonly kind: 'open-space' }>
 
 /**
- * A call of the program that has not ended. A call's records are classes or spreads: after a burst V8 would allocate object
+ * A call of the program that has not ended. A call's records are classes: after a burst V8 would allocate object
  * literals in the old generation (pretenuring), where each keeps all that it refers to until a full collection.
  */
 export class OpenCall {
@@ -49,6 +48,10 @@ export class OpenCall {
   sender: Carrier | undefined
   /** Why the machine keeps the call from waiting. Unless it is granted, it ends with `deadlock`. */
   deadlock?: string
+  /** True if the keepalive thread's copy of the ledger has the call. */
+  isMirrored = false
+  /** The scheduler's entry for its tree, while that counts the call as unsettled. */
+  tree: object | undefined
   /** Its place among the sent calls. */
   sentAs = 0
   before: OpenCall | undefined
@@ -60,24 +63,39 @@ export class OpenCall {
   }
 }
 
+class Completed {
+  declare readonly kind: 'completed'
+  declare readonly asked: AskedOfLock
+  declare readonly completion: CompletionEvent
+
+  constructor(asked: AskedOfLock, completion: CompletionEvent) {
+    this.kind = 'completed'
+    this.asked = asked
+    this.completion = completion
+  }
+}
+
+export type Answered = Extract<SessionOutput, { readonly kind: 'answered' }>
+
 export interface LedgerContext {
   put(output: SessionOutput): void
+  /** Instead of `put`, for a call that names no lock. */
+  onAnswered(output: Answered): void
   /** A call has been answered or queued, so the next one may be sent. */
   onSettled(open: OpenCall, was: OpenCall['state']): void
 }
 
 /** Hears of each change that a replay would show. */
 export interface LedgerObserver {
-  onLock(number: number, lock: SessionLock): void
+  onLock(number: number, lock: SessionLock, isGranted?: boolean): void
   /** Called before the call is sent. */
   onSent(open: OpenCall): void
-  /** The call has been queued, or has ended. */
+  /** The call has been queued, or has ended and `isMirrored`. */
   onSettled(open: OpenCall): void
   onSpaces(): void
 }
 
 export const LEFT: LockEnd = { reason: 'lockspace-left' }
-const COMPLETED = { kind: 'completed', asked: null, completion: null } as const
 const NOT_REPEATED: readonly string[] = ['purge', 'revoke', 'order']
 const NO_NAME = { space: '', name: '' }
 
@@ -85,6 +103,8 @@ export class Ledger {
   readonly locks: NumberMap<SessionLock> = new NumberMap()
   readonly calls: NumberMap<OpenCall> = new NumberMap()
   readonly spaces: Map<string, Pick<OpenSpace, 'attributes' | 'lifecycle'>> = new Map()
+  /** The size of `calls`. */
+  callCount = 0
   /** How many locks the program holds. */
   heldCount = 0
   /** The same with those that are `unlocking`. */
@@ -125,20 +145,17 @@ export class Ledger {
   // --- calls ---------------------------------------------------------------------------------------
 
   add(asked: Asked): OpenCall {
-    const lock = isOfLock(asked) ? this.#lockOf(asked) : undefined
+    const { call, listener } = asked as AskedOfLock
+    let lock = 'lock' in call ? this.locks.get(call.lock) : undefined
+    if (call.kind === 'request' || call.kind === 'adopt') {
+      const parent = call.parent === undefined ? undefined : this.locks.get(call.parent)
+      lock = lock === undefined ? new SessionLock(call.resource, listener, parent) : undefined
+      if (lock !== undefined) this.locks.set(call.lock, lock)
+    }
     const open = new OpenCall(asked, lock)
-    this.calls.set(asked.call.call, open)
+    this.calls.set(call.call, open)
+    this.callCount += 1
     return open
-  }
-
-  #lockOf({ call, listener }: AskedOfLock): SessionLock | undefined {
-    const known = this.locks.get(call.lock)
-    if (!isFirstCall(call)) return known
-    if (known !== undefined) return undefined
-    const parent = call.parent === undefined ? undefined : this.locks.get(call.parent)
-    const lock = new SessionLock(call.resource, listener, parent)
-    this.locks.set(call.lock, lock)
-    return lock
   }
 
   /** Only this and `#settle` change the state of a call, so the counts of the locks follow from the states. */
@@ -158,14 +175,14 @@ export class Ledger {
     const was = open.state
     this.#count(open, -1)
     open.state = state
-    if (state === 'ended') this.calls.delete(open.asked.call.call)
-    else this.#count(open, 1)
+    if (state === 'queued') this.#count(open, 1)
+    else if (this.calls.delete(open.asked.call.call)) this.callCount -= 1
     if (state === 'ended' && was !== 'ended' && open.sentAs > 0) {
       if (open === this.#cursor) this.#cursor = open.behind
       this.#sent.remove(open)
       if (this.unrepeatable.size > 0) this.unrepeatable.delete(open)
     }
-    if (state === 'ended') this.mirror?.onSettled(open)
+    if (state === 'ended' && open.isMirrored) this.mirror?.onSettled(open)
     this.#context.onSettled(open, was)
   }
 
@@ -177,7 +194,7 @@ export class Ledger {
     if (call.kind === 'unlock' && call.subtree !== undefined) linksOf(lock).treeUnlocks += change
     if (state === 'queued') linksOf(lock).queued = change > 0 ? call : undefined
     else lock.inFlight += change
-    for (let above = parentOf(lock); above !== undefined; above = parentOf(above)) {
+    for (let above = lock.links?.parent; above !== undefined; above = above.links?.parent) {
       if (state === 'queued') linksOf(above).queuedBelow += change
       else above.inFlight += change
     }
@@ -196,17 +213,20 @@ export class Ledger {
 
   #onCompletion(end: CompletionEvent, now: Instant): void {
     const open = this.calls.get(end.call)
-    if (open === undefined || !isOfLock(open.asked)) return
-    const { asked, lock } = open
+    if (open === undefined || !('lock' in open.asked.call)) return
+    const asked = open.asked as AskedOfLock
+    const { call } = asked
+    const { lock } = open
+    const { outcome } = end
     this.#settle(open, 'ended')
-    if (lock !== undefined && lock.state !== 'gone') this.#apply(lock, asked.call, end, now)
-    if (lock !== undefined && !isFirstCall(asked.call)) this.mirror?.onLock(asked.call.lock, lock)
-    if (asked.call.kind === 'unlock' && end.also !== undefined)
+    if (lock !== undefined && lock.state !== 'gone') this.#apply(lock, call, end, now)
+    // The copy has lost a lock with its plain unlock, which may have failed. A conversion changes it.
+    if (lock?.state !== 'gone' && lock && !isFirstCall(call)) this.mirror?.onLock(call.lock, lock)
+    if (call.kind === 'unlock' && end.also !== undefined)
       for (const below of end.also) this.#drop(below)
-    const reason =
-      end.outcome === 'denied' || end.outcome === 'cancelled' ? open.deadlock : undefined
-    const completion = withoutNoted(reason ? { ...end, outcome: 'deadlock', reason } : end)
-    this.#context.put({ ...COMPLETED, asked, completion })
+    const reason = outcome === 'denied' || outcome === 'cancelled' ? open.deadlock : undefined
+    const completion = reason ? ({ ...end, outcome: 'deadlock', reason } as const) : end
+    this.#context.put(new Completed(asked, end.noted ? withoutNoted(completion) : completion))
   }
 
   #apply(lock: SessionLock, call: LockCall, end: CompletionEvent, now: Instant): void {
@@ -214,7 +234,7 @@ export class Ledger {
     if (isFirstCall(call)) {
       if (outcome === 'granted') noteGranted(lock, call, end, now)
       this.#setLockState(call.lock, lock, outcome === 'granted' ? 'held' : 'gone')
-    } else if (call.kind === 'cancel' || !isGranted(lock)) return
+    } else if (call.kind === 'cancel' || lock.state === 'asked') return
     else if (outcome === 'lost') this.#drop(call.lock, LEFT)
     else if (call.kind === 'unlock') {
       const isGone = outcome === 'unlocked' || outcome === 'unknown'
@@ -246,7 +266,7 @@ export class Ledger {
     if (isOfLock(asked) || !answersTo(asked.call, answer)) return
     this.#settle(open, 'ended')
     if (answer.kind === 'space') this.#onSpace(asked.call, answer)
-    this.#context.put({ kind: 'answered', asked, answer })
+    this.#context.onAnswered({ kind: 'answered', asked, answer })
   }
 
   #onSpace(call: PlainCall, { space, attributes }: Event<'space'>): void {
@@ -265,7 +285,8 @@ export class Ledger {
 
   #abandon(open: OpenCall, output: SessionOutput): void {
     this.#settle(open, 'ended')
-    this.#context.put(output)
+    if (output.kind === 'answered') this.#context.onAnswered(output)
+    else this.#context.put(output)
   }
 
   // --- locks ---------------------------------------------------------------------------------------
@@ -301,16 +322,17 @@ export class Ledger {
   }
 
   #setLockState(number: number, lock: SessionLock, state: SessionLock['state']): void {
-    this.heldCount += Number(state === 'held') - Number(lock.state === 'held')
-    const wasGranted = isGranted(lock)
+    const was = lock.state
     lock.state = state
-    const change = Number(isGranted(lock)) - Number(wasGranted)
+    this.heldCount += Number(state === 'held') - Number(was === 'held')
+    const isGranted = state === 'held' || state === 'unlocking'
+    const change = Number(isGranted) - Number(was === 'held' || was === 'unlocking')
     this.grantedCount += change
     if (lock.links?.parent !== undefined) linksOf(lock.links.parent).grantedChildren += change
     invariant(this.heldCount >= 0, 'a lock stops being held only once')
     if (state === 'gone') this.locks.delete(number)
     if (this.partyChildren !== undefined) this.#index(number, lock)
-    this.mirror?.onLock(number, lock)
+    this.mirror?.onLock(number, lock, isGranted)
   }
 
   indexParty(): void {

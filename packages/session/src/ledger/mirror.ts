@@ -56,7 +56,7 @@ export class LedgerMirror implements LedgerObserver {
     lock.bits = isKept ? lock.bits | MIRRORED : lock.bits & ~MIRRORED
     this.#locks += Number(isKept) - Number(wasKept)
     this.#entries += 1
-    if (!this.#isEmpty()) this.#log.addLock(number, isKept ? lock : undefined)
+    if (isKept || !this.#isEmpty()) this.#log.addLock(number, isKept ? lock : undefined)
   }
 
   onSent(open: OpenCall): void {
@@ -68,8 +68,7 @@ export class LedgerMirror implements LedgerObserver {
 
   onSettled(open: OpenCall): void {
     if (open.state === 'queued') this.#addCall(open)
-    else if (this.#calls.size > 0 && this.#calls.delete(open))
-      this.#add({ kind: 'answered', call: open.asked.call.call })
+    else if (this.#calls.delete(open)) this.#add({ kind: 'answered', call: open.asked.call.call })
   }
 
   onSpaces(): void {
@@ -81,6 +80,7 @@ export class LedgerMirror implements LedgerObserver {
   }
 
   #addCall(open: OpenCall): void {
+    open.isMirrored = true
     this.#calls.add(open)
     this.#add({ kind: 'call', call: open.asked.call, place: open.place, sentAs: open.sentAs })
   }
@@ -92,9 +92,10 @@ export class LedgerMirror implements LedgerObserver {
 
   /** Call this after each change, before the thread may read the log. */
   compact(): void {
-    const { locks, calls } = this.#ledger
-    const isDue = this.#isEmpty() || this.#entries > 2 * (locks.size + calls.size) + SLACK
-    if (isDue && this.#entries > 0) this.rewrite()
+    if (this.#entries === 0) return
+    const { grantedCount, callCount } = this.#ledger
+    const isLong = this.#entries > 2 * (grantedCount + callCount) + SLACK
+    if (isLong || (this.#locks === 0 && this.#isEmpty())) this.rewrite()
   }
 
   rewrite(): void {

@@ -55,8 +55,9 @@ export class Scheduler {
     if (sender.isShared) return
     sender.isShared = true
     this.#isShared = true
-    for (const { lock, state } of sent)
-      if (lock && state === 'sent') this.#occupy(this.#trees.ensure(rootOf(lock)), sender)
+    for (const open of sent)
+      if (open.lock && open.state === 'sent')
+        this.#occupy(this.#trees.find(rootOf(open.lock), true), sender, open)
   }
 
   /** A turn of the event loop starts, in which so many calls may begin. */
@@ -95,19 +96,20 @@ export class Scheduler {
 
   #hasRoom(): boolean {
     // Only further admissions can empty a tree whose first call awaits its own.
-    const isJammed = this.#crowded !== undefined && this.#crowded.first?.awaits !== 'admission'
+    const isJammed =
+      this.#crowded !== undefined && this.#crowded.waiters?.first?.awaits !== 'admission'
     return this.#isCrowded === undefined || !(isJammed || this.#isCrowded())
   }
 
   put(sender: Sender, open: OpenCall, now: Instant): void {
     const { call } = open.asked
     const root = open.lock && rootOf(open.lock)
-    const tree = root && (sender.isShared ? this.#trees.ensure(root) : this.#trees.find(root))
+    const tree = root && this.#trees.find(root, sender.isShared)
     if (call.kind === 'leave-space') this.#admitBuiltCalls(now)
     const isNew = call.call !== this.#admitted && open.lock?.state === 'asked' && isFirstCall(call)
     const isNext = sender.arrivals.length === 0 && sender.sink.isOpen
     if (isNew && !this.mayBegin('bound', true)) this.#wait(sender, open, 'admission', now)
-    else if (!isNext || tree?.first || !this.#trySend(sender, open, tree, now))
+    else if (!isNext || tree?.waiters || !this.#trySend(sender, open, tree, now))
       this.#wait(sender, open, isNext && root ? undefined : 'sink', now)
     // The call may wait for a flush, which has still to be sent.
     if (this.#due.size > 0) this.runDue(now)
@@ -119,12 +121,10 @@ export class Scheduler {
     if (awaits === 'admission') this.lanes.add(waiter, 'bound')
     if (awaits === 'sink') sender.arrivals.push(waiter)
     if (open.lock === undefined) return
-    const tree = this.#trees.ensure(rootOf(open.lock))
+    const tree = this.#trees.find(rootOf(open.lock), true)
     const isOlder = open.asked.call.call === this.#admitted && this.lanes.of.bound.size > 0
-    const younger = isOlder ? tree.find((one) => one.awaits === 'admission') : undefined // U3
-    if (younger) tree.addBefore(waiter, younger)
-    else tree.addLast(waiter)
-    if (tree.size >= WAITING_MAX) this.#crowded = tree
+    const younger = isOlder ? tree.waiters?.find((one) => one.awaits === 'admission') : undefined // U3
+    if (tree.add(waiter, younger) >= WAITING_MAX) this.#crowded = tree
     if (younger) this.#advance(tree, now)
   }
 
@@ -140,7 +140,7 @@ export class Scheduler {
   /** For a call of the machine itself. Waiting calls may depend on it, so it goes before them. */
   putFirst(sender: Sender, open: OpenCall): void {
     const tree = new Tree({ space: '', name: '' })
-    tree.addFirst(new WaitingCall(sender, open, this.#now))
+    tree.add(new WaitingCall(sender, open, this.#now))
     this.#due.add(tree)
   }
 
@@ -151,14 +151,15 @@ export class Scheduler {
       if (sender.leaves.delete(open)) for (const tree of this.#trees.in(space)) this.#due.add(tree)
       return
     }
-    const root = rootOf(open.lock)
-    if (open.state === 'ended' && sender.hooks !== undefined) {
-      if (was === 'queued') sender.hooks.onWaited(root, this.#now)
-      else if (was === 'sent' && open.asked.call.kind === 'convert')
-        this.#noteConversion(root, sender)
-    }
-    const tree = this.#trees.find(root)
-    if (tree !== undefined) this.#release(tree, Number(sender.isShared && was === 'sent'))
+    const occupied = open.tree as Tree | undefined
+    const root = occupied?.root ?? rootOf(open.lock)
+    const hooks = open.state === 'ended' ? sender.hooks : undefined
+    if (was === 'queued') hooks?.onWaited(root, this.#now)
+    else if (hooks && was === 'sent' && open.asked.call.kind === 'convert')
+      this.#noteConversion(root, sender)
+    open.tree = undefined
+    const tree = occupied ?? this.#trees.find(root)
+    if (tree !== undefined) this.#release(tree, Number(occupied !== undefined))
   }
 
   /** Sends what may be sent. Call this after each input of that sender. */
@@ -195,12 +196,14 @@ export class Scheduler {
   }
 
   #advance(tree: Tree, now: Instant): void {
-    if (tree.size === 0) return
-    for (let next = tree.first; next !== undefined; next = tree.first) {
+    const { waiters } = tree
+    if (waiters === undefined) return
+    for (let next = waiters.first; next !== undefined; next = waiters.first) {
       if (!this.#tryWaiter(next, tree, now)) return
-      tree.remove(next)
-      if (tree === this.#crowded && tree.size < WAITING_MAX) this.#crowded = undefined
+      waiters.remove(next)
+      if (tree === this.#crowded && waiters.size < WAITING_MAX) this.#crowded = undefined
     }
+    tree.waiters = undefined
     this.#release(tree, 0)
   }
 
@@ -230,7 +233,7 @@ export class Scheduler {
       sender.sink.complete(turn, now)
       return true
     }
-    if (shared) this.#occupy(shared, sender)
+    if (shared) this.#occupy(shared, sender, open)
     if (lock.links?.parent) sender.hooks?.beforeChildCall(open, now)
     sender.sink.send(open, now)
     return true
@@ -242,7 +245,7 @@ export class Scheduler {
     if (call.kind === 'leave-space') {
       const isEarlier = (one: Waiter): boolean =>
         one.sender === sender && one.open !== undefined && !one.awaits
-      for (const tree of this.#trees.in(call.space)) if (tree.find(isEarlier)) return false
+      for (const tree of this.#trees.in(call.space)) if (tree.waiters?.find(isEarlier)) return false
       if (sender.sink.canFailOver) sender.leaves.set(open, call.space)
     }
     sender.sink.send(open, now)
@@ -250,9 +253,9 @@ export class Scheduler {
   }
 
   #waitsForOthers(tree: Tree, sender: Sender, now: Instant): boolean {
-    if (isTaken(tree, sender)) return true // U1
-    const [newer, older] = this.#converted
-    if (newer.size + older.size === 0 || tree.unsettled > 0) return false
+    if (tree.unsettled > 0) return isTaken(tree, sender) // U1
+    const { 0: newer, 1: older } = this.#converted
+    if (newer.size + older.size === 0) return false
     const key = keyOf(tree.root)
     const converter = (newer.get(key) ?? older.get(key) ?? sender).current
     if (converter === sender) return false
@@ -274,8 +277,9 @@ export class Scheduler {
     this.#converted[0].set(keyOf(root), sender)
   }
 
-  #occupy(tree: Tree, sender: Sender): void {
-    invariant(!isTaken(tree, sender), 'U1: one link at a time on a tree')
+  #occupy(tree: Tree, sender: Sender, open?: OpenCall): void {
+    if (tree.unsettled > 0) invariant(!isTaken(tree, sender), 'U1: one link at a time on a tree')
+    if (open !== undefined) open.tree = tree
     tree.sender = sender
     tree.unsettled += 1
   }
@@ -283,8 +287,8 @@ export class Scheduler {
   #release(tree: Tree, settled: number): void {
     tree.unsettled -= settled
     invariant(tree.unsettled >= 0, 'each call settles once')
-    if (tree.size > 0) this.#due.add(tree)
-    else if (tree.unsettled === 0) this.#trees.delete(tree.root)
+    if (tree.waiters !== undefined) this.#due.add(tree)
+    else if (tree.unsettled === 0) this.#trees.delete(tree)
   }
 
   /**
@@ -304,9 +308,9 @@ export class Scheduler {
     const trees =
       space && name ? [this.#trees.find({ space, name: path?.[0] ?? name })] : this.#trees.in(space)
     for (const tree of this.#isShared ? trees : []) {
-      if (tree === undefined || (!isTaken(tree, sender) && tree.size === 0)) continue
+      if (tree === undefined || (!isTaken(tree, sender) && !tree.waiters)) continue
       left += 1
-      tree.addLast({ sender, pass, before: undefined, behind: undefined })
+      tree.add({ sender, pass, before: undefined, behind: undefined })
     }
     pass()
   }

@@ -39,16 +39,17 @@ export type Turn = 'now' | 'later' | CompletionEvent
  */
 export function turnOf(call: LockCall, lock: SessionLock, canFailOver: boolean): Turn {
   if (call.kind === 'cancel') return 'now'
-  if (isBelowUnlock(lock)) return 'later'
+  const parent = lock.links?.parent
+  if (parent !== undefined && isUnderUnlock(parent)) return 'later'
   if (call.kind === 'unlock' && isWrite(call)) return turnOfWrite(call, lock, canFailOver)
   // A forced unlock joins the unlock for which it has waited.
   if (lock.state === 'gone' && call.kind === 'unlock' && call.force === true)
     return { kind: 'completion', call: call.call, lock: call.lock, outcome: 'unlocked' }
   if (!canFailOver) return turnWithoutFailover(call, lock)
+  if (lock.links === undefined && lock.inFlight === 0) return 'now'
   if (isFirstCall(call)) return turnOfRequest(call, lock)
   if (call.kind === 'unlock' && !isGranted(lock) && call.orphan !== true) return 'now'
   if (lock.inFlight > 0) return 'later'
-  if (lock.links === undefined) return 'now'
   return call.kind === 'unlock' ? turnOfUnlock(call, lock) : turnOfConversion(call, lock)
 }
 
@@ -57,10 +58,10 @@ function turnWithoutFailover({ kind }: LockCall, { links }: SessionLock): Turn {
   return kind === 'convert' && (links?.downs ?? 0) > 0 ? 'later' : 'now'
 }
 
-function isBelowUnlock(lock: SessionLock): boolean {
-  const parent = parentOf(lock)
-  if (parent === undefined) return false
-  return (parent.links?.treeUnlocks ?? 0) > 0 || isBelowUnlock(parent)
+/** True while the subtree of this lock, or of one above it, is being unlocked. */
+function isUnderUnlock({ links }: SessionLock): boolean {
+  if (links === undefined) return false
+  return links.treeUnlocks > 0 || (links.parent !== undefined && isUnderUnlock(links.parent))
 }
 
 function turnOfRequest(call: FirstCall, lock: SessionLock): Turn {

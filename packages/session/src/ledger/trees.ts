@@ -1,6 +1,6 @@
 /** The scheduler's table. A *tree* is a root name with all names below it, and has an entry while it has calls. */
 import type { Instant } from '@holdfast/primitives'
-import { BusyMap, Fifo, Queue, type Queued } from '@holdfast/primitives/internal'
+import { Fifo, Queue, type Queued } from '@holdfast/primitives/internal'
 import type { AskedOfLock, CompletionEvent } from '../contract/session-types.ts'
 import type { ResourceName, SessionCall } from '../model/messages.ts'
 import type { Pending } from './lanes.ts'
@@ -101,53 +101,101 @@ interface Barrier extends Queued<Waiter> {
 
 export type Waiter = WaitingCall | Barrier
 
-export class Tree extends Queue<Waiter> {
-  readonly root: ResourceName
+/** Nearly each call has a tree of its own, which is why it is so small. */
+export class Tree {
+  declare readonly root: ResourceName
+  declare readonly hash: number
+  /** The next tree of its bucket. */
+  declare next: Tree | undefined
   /** How many calls were sent, but neither answered nor queued at the master. All are of `sender`. */
-  unsettled = 0
-  sender: Sender | undefined
+  declare unsettled: number
+  declare sender: Sender | undefined
+  /** Absent while no call waits. */
+  declare waiters: Queue<Waiter> | undefined
 
-  constructor(root: ResourceName) {
-    super()
+  constructor(root: ResourceName, hash = 0, next?: Tree) {
     this.root = root
+    this.hash = hash
+    this.next = next
+    this.unsettled = 0
+    this.sender = undefined
+    this.waiters = undefined
+  }
+
+  /** Adds a waiter before that one, or else at the end. Returns how many there are. */
+  add(waiter: Waiter, before?: Waiter): number {
+    this.waiters ??= new Queue()
+    if (before === undefined) this.waiters.addLast(waiter)
+    else this.waiters.addBefore(waiter, before)
+    return this.waiters.size
   }
 }
 
-/** Beyond this many lockspaces, the entries of those without calls are dropped. */
-const SPACES_MAX = 64
-/** About so many trees come and go during a burst. */
-const BUSY_TREES = 16_384
+const BUCKETS_MIN = 1_024
+/** The table stops growing here, because it moves all its trees in one step. */
+const BUCKETS_MAX = 262_144
 
+/** A hash table with chaining. A `Map` would intern each name, which is slow for one that is used only once. */
 export class Trees {
-  readonly #spaces = new Map<string, BusyMap<string, Tree>>()
+  #buckets: (Tree | undefined)[] = []
+  #size = 0
 
-  find({ space, name }: ResourceName): Tree | undefined {
-    return this.#spaces.get(space)?.get(name)
+  find(root: ResourceName, creates: true): Tree
+  find(root: ResourceName, creates?: boolean): Tree | undefined
+  find(root: ResourceName, creates = false): Tree | undefined {
+    if (this.#size === 0 && !creates) return undefined
+    const { length } = this.#buckets
+    if (creates && this.#size >= length && length < BUCKETS_MAX)
+      this.#resize(Math.max(BUCKETS_MIN, 4 * length))
+    const hash = hashOfRoot(root) >>> 2
+    const at = hash & (this.#buckets.length - 1)
+    for (let tree = this.#buckets[at]; tree !== undefined; tree = tree.next)
+      if (tree.root.name === root.name && tree.root.space === root.space) return tree
+    if (!creates) return undefined
+    this.#buckets[at] = new Tree(root, hash, this.#buckets[at])
+    this.#size += 1
+    return this.#buckets[at]
   }
 
-  ensure(root: ResourceName): Tree {
-    const names = this.#spaces.get(root.space) ?? this.#addSpace(root.space)
-    const known = names.get(root.name)
-    if (known !== undefined) return known
-    const tree = new Tree(root)
-    names.set(root.name, tree)
-    return tree
-  }
-
-  delete({ space, name }: ResourceName): void {
-    this.#spaces.get(space)?.delete(name)
+  /** Does nothing for a tree that is not in the table. */
+  delete(tree: Tree): void {
+    const at = tree.hash & (this.#buckets.length - 1)
+    let before = this.#buckets[at]
+    if (before === tree) this.#buckets[at] = tree.next
+    else {
+      while (before !== undefined && before.next !== tree) before = before.next
+      if (before === undefined) return
+      before.next = tree.next
+    }
+    this.#size -= 1
+    if (this.#size === 0 && this.#buckets.length > BUCKETS_MIN) this.#buckets = []
   }
 
   /** The trees of one lockspace, or of all. */
-  *in(space: string | undefined): Iterable<Tree> {
-    for (const [name, trees] of this.#spaces) if ((space ?? name) === name) yield* trees.values()
+  in(space: string | undefined): readonly Tree[] {
+    const trees: Tree[] = []
+    for (const first of this.#buckets)
+      for (let tree = first; tree !== undefined; tree = tree.next)
+        if ((space ?? tree.root.space) === tree.root.space) trees.push(tree)
+    return trees
   }
 
-  #addSpace(space: string): BusyMap<string, Tree> {
-    if (this.#spaces.size % SPACES_MAX === SPACES_MAX - 1)
-      for (const [old, { size }] of this.#spaces) if (size === 0) this.#spaces.delete(old)
-    const names = new BusyMap<string, Tree>(BUSY_TREES)
-    this.#spaces.set(space, names)
-    return names
+  #resize(length: number): void {
+    const trees = this.in(undefined)
+    this.#buckets = new Array<Tree | undefined>(length).fill(undefined)
+    for (const tree of trees) {
+      tree.next = this.#buckets[tree.hash & (length - 1)]
+      this.#buckets[tree.hash & (length - 1)] = tree
+    }
   }
+}
+
+function hashOfRoot({ space, name }: ResourceName): number {
+  let hash = Math.imul(0x811c9dc5 ^ space.length, 0x01000193)
+  for (let at = 0; at < space.length; at += 1)
+    hash = Math.imul(hash ^ space.charCodeAt(at), 0x01000193)
+  hash = Math.imul(hash ^ name.length, 0x01000193)
+  for (let at = 0; at < name.length; at += 1)
+    hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193)
+  return hash >>> 0
 }

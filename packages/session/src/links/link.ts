@@ -71,12 +71,12 @@ export class Link implements CallSink {
   }
 
   get isCrowded(): boolean {
-    return this.isServing && this.conn.unread + this.sender.arrivals.length >= this.conn.window / 2
+    return this.conn.unread + this.sender.arrivals.length >= this.conn.window / 2 && this.isServing
   }
 
   send(open: OpenCall, now: Instant): void {
     this.#owner.sendOn(this.conn, open, now)
-    if (this.conn.wantsPing) this.conn.ping(now)
+    if (this.conn.count(1)) this.conn.ping(now)
   }
 
   post(call: SessionCall): void {

@@ -196,9 +196,10 @@ export class Links {
   }
 
   /** Returns true for an event about locks or calls, which the session must take. */
-  onEvent(link: Link, event: SessionEvent, now: Instant): boolean {
-    const { conn, phase } = link
-    if (!conn.admits(event) || link.isLost) return false
+  onEvent(connection: number, event: SessionEvent, now: Instant): boolean {
+    const link = this.at(connection)
+    if (link === undefined || !link.conn.admits(event) || link.isLost) return false
+    const { phase } = link
     link.isHeard = true
     if (phase === 'serving' || event.kind === 'pong') link.silentSince = undefined
     if (event.kind === 'pong') this.#onPong(link, event, now)

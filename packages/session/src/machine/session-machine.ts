@@ -53,8 +53,8 @@ type Parked = Event<'completion' | 'blocking' | 'lost' | 'space'>
 
 /** The connection of a caller that has only one, and closes it by itself. */
 const ONLY = 0
-const ROUTINE = new Set(['call', 'completion', 'queued', 'blocking', 'heard'])
-const NOTHING: readonly RoutedOutput[] = []
+/** Stays empty. */
+const NOTHING: RoutedOutput[] = []
 
 /** Creates a session that waits for the event `opened` of its node. */
 export function createSessionMachine(
@@ -73,7 +73,13 @@ export function createRoutedSession(options: RoutedOptions): RoutedSession {
 /** A `SessionMachine` that also manages its connections. */
 export class RoutedSession {
   readonly options: RoutedOptions
-  readonly #put = (output: RoutedOutput): void => void this.outputs.push(output)
+  /** Most calls have one output, and a `push` would make room for 17. */
+  readonly #put = (output: RoutedOutput): void => {
+    if (this.outputs === NOTHING) this.outputs = [output]
+    else this.outputs.push(output)
+  }
+  readonly #emit = (output: SessionOutput): void =>
+    this.#put(this.#discards.isUnderWay ? this.#discards.filter(output) : output)
   readonly failover: FailoverManager
   readonly ledger: Ledger
   readonly #discards: Discards
@@ -81,7 +87,7 @@ export class RoutedSession {
   readonly #releases = new DelayedReleases()
   /** The revoked locks whose `give-up` is still due, each with the operator's reason. */
   readonly #revoked = new Map<number, string>()
-  outputs: RoutedOutput[] = []
+  outputs: RoutedOutput[] = NOTHING
   #parked: Parked[] = []
   /** The node and the session's name there, from the first pong on. */
   opened: Opened | undefined
@@ -98,6 +104,8 @@ export class RoutedSession {
   isBetweenNodes = false
   isCrowded = false
   #pingAt: Instant = 0
+  /** When the next ping or the session timeout is due. Calls and their answers do not change that. */
+  #dueAt: Instant = 0
   #openedAt: Instant | undefined
   #lastUnlockAt: Instant = Number.NEGATIVE_INFINITY
 
@@ -109,9 +117,9 @@ export class RoutedSession {
     this.#numbers = options.numbers ?? { last: 0 }
     this.failover = new FailoverManager(options, {
       put: options.first === ONLY ? putPlain : this.#put,
-      emit: (output) => this.#emit(output),
+      emit: this.#emit,
       nextNumber: () => this.nextNumber(),
-      handleEvent: (event, now) => this.#handleEvent(event, now),
+      handleEvent: this.#handleEvent,
       ping: (now) => this.#ping(now),
       onBroken: (detail) => this.#onBroken(detail),
     })
@@ -121,31 +129,82 @@ export class RoutedSession {
   }
 
   handle(input: RoutedInput, now: Instant): void {
-    if (input.kind === 'heard') {
+    if (input.kind === 'call') this.call(input, now)
+    else if (input.kind === 'heard') {
       this.failover.conn.lease.applyUpdate(input.news)
-      return
+      this.#updateDueAt()
+    } else if (input.kind === 'event')
+      this.receive('connection' in input ? input.connection : ONLY, [input.event], now)
+    else {
+      this.#enter(now)
+      this.#take(input, now)
+      if (input.kind === 'close') this.#releases.sendDue(Infinity)
+      this.#leave(now, false)
     }
-    // The replay after a take-over repeats the calls of these events.
-    if (!this.failover.enter(now)) this.#parked = []
-    this.#handle(input, now)
-    this.failover.leave(now)
-    const kind = input.kind === 'event' ? input.event.kind : input.kind
-    if (!ROUTINE.has(kind) || this.ended) this.options.onChange?.(now)
   }
 
-  #handle(input: RoutedInput, now: Instant): void {
+  /** The input of a call. */
+  call(asked: Asked, now: Instant): void {
+    const { failover } = this
+    const { call } = asked
+    this.#enter(now)
+    const reason = whyRefused(call, this.ledger.callCount, this.options.limits)
+    const revoked = this.#revoked.size > 0 ? revocationOf(call, this.#revoked) : undefined
+    if (this.ended !== undefined || revoked !== undefined) this.#emit(endedLost(asked, revoked))
+    else if (reason !== undefined) this.#emit(endedRefused(asked, reason))
+    else {
+      if (call.kind === 'leave-space' && call.force === 'discard') this.#discards.add(call)
+      if (call.kind === 'unlock') this.#lastUnlockAt = now
+      failover.call(asked, now)
+    }
+    if (this.#parked.length > 0) this.#passParked(now)
+    if (this.options.scheduler === undefined) this.#watchRoom()
+    failover.shared?.leave(failover.conn, now)
+    if (this.ended !== undefined) this.options.onChange?.(now)
+  }
+
+  /** The input of the events of one frame. They share one look at the deadlines, because no time passes between them. */
+  receive(connection: number, events: readonly SessionEvent[], now: Instant): void {
+    let isRoutine = true
+    this.#enter(now)
+    for (const event of events) {
+      const { kind } = event
+      this.failover.onEvent(connection, event, now)
+      if (this.#parked.length > 0) this.#passParked(now)
+      isRoutine &&= kind === 'completion' || kind === 'queued' || kind === 'blocking'
+    }
+    this.#leave(now, isRoutine)
+  }
+
+  #enter(now: Instant): void {
+    // The replay after a take-over repeats the calls of these events.
+    if (!this.failover.enter(now)) this.#parked = []
     // Check for expiry first: an input that arrives after the deadline is too late, even if it was sent in
     // time.
-    this.#checkDeadlines(now)
-    if (input.kind === 'call') this.#onCall(input, now)
-    else this.#take(input, now)
-    this.#releases.sendDue(input.kind === 'close' ? Infinity : now)
-    if (this.ended !== undefined) return
+    if (now >= this.#dueAt || now >= this.failover.conn.lease.until) this.#checkDeadlines(now)
+  }
+
+  #leave(now: Instant, isRoutine: boolean): void {
+    const { failover } = this
+    this.#releases.sendDue(now)
+    if (this.ended === undefined) {
+      if (!isRoutine) this.#passParked(now)
+      failover.flush(now)
+      // A program's scheduler applies the backpressure itself.
+      if (this.options.scheduler === undefined) this.#watchRoom()
+    }
+    if (!isRoutine) this.#updateDueAt()
+    failover.shared?.leave(failover.conn, now)
+    if (!isRoutine || this.ended !== undefined) this.options.onChange?.(now)
+  }
+
+  #passParked(now: Instant): void {
     if (this.#parked.length > 0 && now < this.trustedUntil)
-      for (const event of this.#parked.splice(0)) this.#pass(event, now)
-    if (input.kind !== 'call') this.failover.flush(now)
-    // A program's scheduler applies the backpressure itself.
-    const isCrowded = this.options.scheduler === undefined && this.failover.isCrowded
+      for (const event of this.#parked.splice(0)) this.ledger.onEvent(event, now)
+  }
+
+  #watchRoom(): void {
+    const isCrowded = this.ended === undefined && this.failover.isCrowded
     if (this.isCrowded && !isCrowded) this.#put({ kind: 'room' })
     this.isCrowded = isCrowded
   }
@@ -154,7 +213,6 @@ export class RoutedSession {
     const { kind } = input
     if ('connection' in input || kind === 'tick' || kind === 'not-dialed')
       this.failover.take(input, now)
-    else if (kind === 'event') this.failover.take({ ...input, connection: ONLY }, now)
     else if (kind === 'disconnected') this.#end({ reason: 'connection-lost', detail: input.reason })
     else if (kind === 'clock-jumped') this.#onClockJumped(input.lostMs ?? Infinity, now)
     else if (kind === 'unused') this.#releases.onUnlocked(input.lock)
@@ -162,9 +220,8 @@ export class RoutedSession {
   }
 
   drain(): readonly RoutedOutput[] {
-    if (this.outputs.length === 0) return NOTHING
     const taken = this.outputs
-    this.outputs = []
+    this.outputs = NOTHING
     return taken
   }
 
@@ -172,10 +229,9 @@ export class RoutedSession {
     if (this.ended !== undefined)
       return earliestOf(this.failover.deadline(), this.#releases.deadline())
     if (this.#openedAt === undefined) return undefined
-    const { sessionTimeoutAt, until } = this.failover.conn.lease
-    const next = Math.min(sessionTimeoutAt, this.#pingDueAt())
+    const { until } = this.failover.conn.lease
     return earliestOf(
-      this.ledger.heldCount > 0 ? Math.min(next, until) : next,
+      this.ledger.heldCount > 0 ? Math.min(this.#dueAt, until) : this.#dueAt,
       this.failover.deadline(),
       this.#releases.deadline(),
     )
@@ -204,7 +260,7 @@ export class RoutedSession {
   }
 
   get isIdle(): boolean {
-    return this.ledger.heldCount + this.ledger.calls.size === 0
+    return this.ledger.heldCount + this.ledger.callCount === 0
   }
 
   /** The program is in a long loop of calls, so pongs may lie unread. An expiry waits for `onUnblocked` (C8). */
@@ -246,10 +302,6 @@ export class RoutedSession {
     return (link?.conn.opened ?? this.opened)?.session
   }
 
-  #emit(output: SessionOutput): void {
-    this.outputs.push(this.#discards.filter(output))
-  }
-
   hold(lock: number, listener: LockListener): void {
     this.ledger.hold(lock, listener)
   }
@@ -266,24 +318,16 @@ export class RoutedSession {
     if (mayExpire && (isTooLate || now >= lease.sessionTimeoutAt))
       this.#stop(lease.expiryReason(now, pingInterval(opened.leaseMs, this.options.limits)))
     else if (now >= this.#pingDueAt()) this.#ping(now)
+    else this.#updateDueAt()
+  }
+
+  #updateDueAt(): void {
+    this.#dueAt = Math.min(this.failover.conn.lease.sessionTimeoutAt, this.#pingDueAt())
   }
 
   #pingDueAt(): Instant {
     const { end, lease } = this.failover.conn
     return end === undefined ? Math.min(this.#pingAt, lease.pingBy) : this.#pingAt
-  }
-
-  #onCall(asked: Asked, now: Instant): void {
-    const { call } = asked
-    const reason = whyRefused(call, this.ledger.calls.size, this.options.limits)
-    const revoked = this.#revoked.size > 0 ? revocationOf(call, this.#revoked) : undefined
-    if (this.ended !== undefined || revoked !== undefined) this.#emit(endedLost(asked, revoked))
-    else if (reason !== undefined) this.#emit(endedRefused(asked, reason))
-    else {
-      if (call.kind === 'leave-space' && call.force === 'discard') this.#discards.add(call)
-      if (call.kind === 'unlock') this.#lastUnlockAt = now
-      this.failover.call(asked, now)
-    }
   }
 
   #ping(now: Instant, report?: PingReport): void {
@@ -292,15 +336,19 @@ export class RoutedSession {
     const { limits, wallOffsetMs } = this.options
     this.failover.ping(this.nextNumber(), now, report)
     this.#pingAt = nextPingAt(now, pingInterval(opened.leaseMs, limits) * lease.pace, wallOffsetMs)
+    this.#updateDueAt()
   }
 
   // --- events --------------------------------------------------------------------------------------
 
-  #handleEvent(event: SessionEvent, now: Instant): void {
+  readonly #handleEvent = (event: SessionEvent, now: Instant): void => {
     const { kind } = event
-    if (kind === 'completion' || kind === 'blocking' || kind === 'lost' || kind === 'space')
-      this.#onLockEvent(event, now)
-    else if (kind === 'pong') this.#onPong(event, now)
+    if (kind === 'completion' || kind === 'blocking' || kind === 'lost' || kind === 'space') {
+      const isGrant = kind === 'completion' && event.outcome === 'granted'
+      const mustWait = isGrant && now >= this.trustedUntil
+      if (this.#parked.length === 0 && !mustWait) this.ledger.onEvent(event, now)
+      else if (this.#parked.push(event) === 1) this.#ping(now)
+    } else if (kind === 'pong') this.#onPong(event, now)
     else if ('call' in event) this.ledger.onEvent(event, now)
     else if (kind === 'revoking') this.#onRevoking(event, now)
     else if (kind === 'recovery') this.#put({ kind: 'recovery', recovery: event })
@@ -346,17 +394,6 @@ export class RoutedSession {
     else if (event.kind === 'closed' && ['revoked', 'refused'].includes(event.reason))
       this.stop(toEnd(event))
     else if (event.kind === 'closed') this.#end(toEnd(event))
-  }
-
-  #onLockEvent(event: Parked, now: Instant): void {
-    const isGrant = event.kind === 'completion' && event.outcome === 'granted'
-    const mustWait = isGrant && now >= this.trustedUntil
-    if (this.#parked.length === 0 && !mustWait) this.#pass(event, now)
-    else if (this.#parked.push(event) === 1) this.#ping(now)
-  }
-
-  #pass(event: Parked, now: Instant): void {
-    this.ledger.onEvent(event, now)
   }
 
   #onOpened(now: Instant): void {

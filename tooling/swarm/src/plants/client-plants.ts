@@ -77,8 +77,8 @@ export const clientPlants: readonly Bug[] = [
     name: 'deadline-not-watched',
     seed: 2,
     file: machine,
-    find: 'this.ledger.heldCount > 0 ? Math.min(next, until) : next',
-    replace: 'next',
+    find: 'this.ledger.heldCount > 0 ? Math.min(this.#dueAt, until) : this.#dueAt',
+    replace: 'this.#dueAt',
     note: 'a program is told of its lost locks when the next ping is due',
   },
   {

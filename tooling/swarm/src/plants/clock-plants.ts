@@ -21,8 +21,8 @@ export const clockPlants: readonly Bug[] = [
   {
     name: 'short-suspend-not-counted',
     file: 'packages/session/src/connection/session-lease.ts',
-    find: 'this.baseUntil -= lostMs',
-    replace: '',
+    find: 'this.#set(this.baseUntil - lostMs,',
+    replace: 'this.#set(this.baseUntil,',
     note: 'a client keeps its whole trust over a suspend that is shorter than that',
     schedule: 'sleepy-clients',
   },

@@ -61,7 +61,7 @@ const bugs: readonly Bug[] = [
   {
     name: 'child-freed-before-its-tree',
     file: turns,
-    find: "if (isBelowUnlock(lock)) return 'later'",
+    find: "if (parent !== undefined && isUnderUnlock(parent)) return 'later'",
     replace: '',
     note: 'the unlock of a lock fails, because the unlock of its subtree has freed it and has not ended yet',
   },
@@ -93,8 +93,8 @@ const bugs: readonly Bug[] = [
     name: 'silent-signal',
     seed: 8,
     file: 'packages/client/src/lock/lock-record.ts',
-    find: '    this.abortSignal()\n  }\n\n  heardBlocking',
-    replace: '  }\n\n  heardBlocking',
+    find: 'if (this.#extras !== undefined) this.abortSignal()',
+    replace: '',
     note: 'the signal of a lost lock aborts only when the program reads it',
   },
   {
@@ -127,8 +127,8 @@ const bugs: readonly Bug[] = [
     name: 'lease-expires-unread',
     seed: 4,
     file: 'packages/session/src/failover/failover.ts',
-    find: 'this.shared?.catchUp(this.conn, now)',
-    replace: '',
+    find: 'this.shared?.enter(this.conn, now)',
+    replace: 'this.shared?.enter()',
     also: [
       {
         file: 'packages/client/src/session/session-driver.ts',

@@ -116,8 +116,8 @@ const ofLinks: readonly Bug[] = [
   {
     name: 'queued-call-never-settles',
     file: order,
-    find: "sender.isShared && was === 'sent'",
-    replace: "sender.isShared && was !== 'unsent' && open.state === 'ended'",
+    find: '    const occupied = open.tree as',
+    replace: "    if (open.state === 'queued') return\n    const occupied = open.tree as",
     note: 'the unlock of a lock waits behind the request that waits for it',
   },
   {

@@ -23,7 +23,14 @@ const FIRST_BYTES = 1_024
 /** A larger log is given back when the ledger is empty. */
 const KEPT_BYTES_MAX = 65_536
 const NAME_MAX = 4_096
-const KINDS = ['record', 'gone', 'held', 'unlocking'] as const
+
+/** The first byte of an entry. A record is MessagePack, and so is the `Rest` behind a lock's names. */
+const [RECORD, ANSWERED, GONE, HELD, UNLOCKING, HAS_REST] = [0, 1, 2, 3, 4, 8]
+/** The offsets in the entry of a lock, which is written for each grant. `GONE` and `ANSWERED` have only the number. */
+const AT = { number: 1, bits: 9, since: 10, token: 18, spaceLength: 26, nameLength: 28, names: 30 }
+const NO_TOKEN = -1n
+
+type Rest = Partial<Pick<MirroredLock, 'rare'> & Pick<MirroredLock['resource'], 'path'>>
 
 const codec = createCodec({ limits: { stringBytesMax: 2 * NAME_MAX, arrayMax: 2 ** 20 } })
 const writer = new ByteWriter()
@@ -37,6 +44,7 @@ export class ProgramMemory implements Omit<SharedMemory, 'publish' | 'readNews'>
   readonly #words: Int32Array
   readonly #onLog: (log: Uint8Array) => void
   #log: Uint8Array = new Uint8Array()
+  #view: DataView = new DataView(this.#log.buffer)
   #length = 0
   #isClaimed = false
   #hasLocks = false
@@ -60,11 +68,11 @@ export class ProgramMemory implements Omit<SharedMemory, 'publish' | 'readNews'>
     this.#isClaimed = false
     this.#words[LENGTH] = this.#length
     const owner = Atomics.and(this.#words, OWNER, ~CLAIMED)
-    this.#count(this.#length > 0 && (owner & HALTED) === 0)
+    const hasLocks = this.#length > 0 && (owner & HALTED) === 0
+    if (hasLocks !== this.#hasLocks) this.#count(hasLocks)
   }
 
   #count(hasLocks: boolean): void {
-    if (hasLocks === this.#hasLocks) return
     this.#hasLocks = hasLocks
     Atomics.store(this.#words, HAS_LOCKS, Number(hasLocks))
   }
@@ -89,35 +97,61 @@ export class ProgramMemory implements Omit<SharedMemory, 'publish' | 'readNews'>
   }
 
   addLock(number: number, lock: MirroredLock | undefined): void {
-    writer.begin()
-    writer.oneOf(KINDS, lock?.state === 'unlocking' ? 'unlocking' : (lock && 'held') || 'gone')
-    writer.uint(number)
-    if (lock !== undefined) {
-      const { resource, bits, token, since, rare } = lock
-      writer.latin1(resource.space, NAME_MAX)
-      writer.latin1(resource.name, NAME_MAX)
-      writer.byte(bits)
-      writer.millis(Math.max(0, since))
-      writer.flags(token !== undefined, rare !== undefined, resource.path !== undefined)
-      if (token !== undefined) writer.uint63(token)
-      if (rare !== undefined) codec.write(writer, rare)
-      if (resource.path !== undefined) codec.write(writer, resource.path)
+    if (!this.#isClaimed) return
+    const at = this.#length
+    if (lock === undefined) {
+      this.#addNumber(GONE, number)
+      return
     }
-    this.#append()
+    const { state, resource, bits, token, since, rare } = lock
+    const { space, name, path } = resource
+    const hasRest = rare !== undefined || path !== undefined
+    this.#take(AT.names + space.length + name.length)
+    const view = this.#view
+    const log = this.#log
+    log[at] = (state === 'unlocking' ? UNLOCKING : HELD) + (hasRest ? HAS_REST : 0)
+    view.setFloat64(at + AT.number, number, true)
+    log[at + AT.bits] = bits
+    view.setFloat64(at + AT.since, since, true)
+    view.setBigInt64(at + AT.token, token ?? NO_TOKEN, true)
+    view.setUint16(at + AT.spaceLength, space.length, true)
+    view.setUint16(at + AT.nameLength, name.length, true)
+    let to = at + AT.names
+    for (let from = 0; from < space.length; from += 1, to += 1) log[to] = space.charCodeAt(from)
+    for (let from = 0; from < name.length; from += 1, to += 1) log[to] = name.charCodeAt(from)
+    if (hasRest) this.#addValue({ rare, path })
   }
 
   add(record: MirrorRecord): void {
-    writer.begin()
-    writer.oneOf(KINDS, 'record')
-    codec.write(writer, record)
-    this.#append()
+    if (!this.#isClaimed) return
+    if (record.kind === 'answered') {
+      this.#addNumber(ANSWERED, record.call)
+      return
+    }
+    this.#take(1)
+    this.#log[this.#length - 1] = RECORD
+    this.#addValue(record)
   }
 
-  #append(): void {
-    if (!this.#isClaimed) return
-    const end = this.#length + writer.length
+  #addNumber(kind: number, number: number): void {
+    const at = this.#length
+    this.#take(AT.bits)
+    this.#log[at] = kind
+    this.#view.setFloat64(at + AT.number, number, true)
+  }
+
+  #addValue(value: object): void {
+    const at = this.#length
+    writer.begin()
+    codec.write(writer, value)
+    this.#take(writer.length)
+    writer.copyTo(this.#log, at)
+  }
+
+  /** Makes the log so much longer. */
+  #take(bytes: number): void {
+    const end = this.#length + bytes
     if (end > this.#log.length) this.#resize(Math.max(FIRST_BYTES, 2 * end))
-    writer.copyTo(this.#log, this.#length)
     this.#length = end
   }
 
@@ -131,6 +165,7 @@ export class ProgramMemory implements Omit<SharedMemory, 'publish' | 'readNews'>
     const log = new Uint8Array(new SharedArrayBuffer(bytes))
     log.set(this.#log.subarray(0, this.#length))
     this.#log = log
+    this.#view = new DataView(log.buffer)
     this.#onLog(log)
   }
 }
@@ -172,22 +207,45 @@ export class ThreadMemory {
   read(log: Uint8Array, into: MirrorLog): boolean {
     const copy = Buffer.from(log.subarray(0, Atomics.load(this.#words, LENGTH)))
     if (!this.isTaken) return false
-    const reader = new ByteReader()
-    reader.open(copy)
-    while (reader.left > 0 && reader.fault === undefined) {
-      const kind = reader.oneOf(KINDS)
-      if (kind === 'record') into.add(codec.read(reader) as MirrorRecord)
-      else into.addLock(reader.uint(), kind === 'gone' ? undefined : readLock(reader, kind))
-    }
-    return reader.fault === undefined
+    let at = 0
+    while (at < copy.length) at = readEntry(copy, at, into)
+    return at === copy.length
   }
 }
 
-function readLock(reader: ByteReader, state: MirroredLock['state']): MirroredLock {
-  const names = { space: reader.latin1(NAME_MAX), name: reader.latin1(NAME_MAX) }
-  const [bits, since, has] = [reader.byte(), reader.millis(), reader.flags(3)]
-  const token = has & 1 ? reader.uint63() : undefined
-  const rare = has & 2 ? (codec.read(reader) as MirroredLock['rare']) : undefined
-  const resource = has & 4 ? { ...names, path: codec.read(reader) as string[] } : names
-  return { resource, state, bits, since, token, rare }
+/** Returns where the entry ends, or `Infinity` if the codec refuses it. */
+function readEntry(log: Buffer, at: number, into: MirrorLog): number {
+  const kind = log.readUint8(at)
+  if (kind === RECORD) {
+    const [record, end] = readValue<MirrorRecord>(log, at + 1)
+    if (record !== undefined) into.add(record)
+    return end
+  }
+  const number = log.readDoubleLE(at + AT.number)
+  if (kind === GONE) into.addLock(number, undefined)
+  if (kind === ANSWERED) into.add({ kind: 'answered', call: number })
+  if (kind === GONE || kind === ANSWERED) return at + AT.bits
+  const nameAt = at + AT.names + log.readUint16LE(at + AT.spaceLength)
+  const restAt = nameAt + log.readUint16LE(at + AT.nameLength)
+  const space = log.toString('latin1', at + AT.names, nameAt)
+  const name = log.toString('latin1', nameAt, restAt)
+  const [rest, end] = kind & HAS_REST ? readValue<Rest>(log, restAt) : [undefined, restAt]
+  const { rare, path } = rest ?? {}
+  const token = log.readBigInt64LE(at + AT.token)
+  into.addLock(number, {
+    resource: path === undefined ? { space, name } : { space, name, path },
+    state: kind % HAS_REST === UNLOCKING ? 'unlocking' : 'held',
+    bits: log.readUint8(at + AT.bits),
+    since: log.readDoubleLE(at + AT.since),
+    token: token === NO_TOKEN ? undefined : token,
+    rare,
+  })
+  return end
+}
+
+function readValue<Value>(log: Buffer, at: number): readonly [Value | undefined, end: number] {
+  const reader = new ByteReader()
+  reader.open(log.subarray(at))
+  const value = codec.read(reader) as Value | undefined
+  return [value, value === undefined ? Infinity : log.length - reader.left]
 }

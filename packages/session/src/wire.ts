@@ -9,6 +9,7 @@
 
 import {
   ByteReader,
+  type ByteWriter,
   createCodec,
   createItemCodec,
   FrameCutter,
@@ -19,9 +20,9 @@ import {
 } from '@holdfast/transport/internal'
 import { isSessionCall } from './checks/check-call.ts'
 import { isSessionEvent } from './checks/check-event.ts'
-import { fragmentsOf, listOf, Reassembler } from './frames/fragments.ts'
-import { hotCallsWithOptions } from './frames/hot-options.ts'
-import { hotEventsWithRanges } from './frames/hot-ranges.ts'
+import { fragmentsOf, Reassembler } from './frames/fragments.ts'
+import { hotCalls } from './frames/hot-calls.ts'
+import { hotEvents } from './frames/hot-events.ts'
 import type { PeerVersion } from './frames/wire-version.ts'
 import type { SessionCall, SessionEvent } from './model/messages.ts'
 
@@ -66,47 +67,64 @@ export interface WireOptions {
 const codec = createCodec({
   limits: { frameBytesMax: Number.MAX_SAFE_INTEGER, stringBytesMax: 3 * REASON_MAX },
 })
-const callCodec = createItemCodec({ codec, forms: hotCallsWithOptions, isItem: isSessionCall })
-const eventCodec = createItemCodec({ codec, forms: hotEventsWithRanges, isItem: isSessionEvent })
+const callCodec = createItemCodec({ codec, forms: hotCalls, isItem: isSessionCall })
+const eventCodec = createItemCodec({ codec, forms: hotEvents, isItem: isSessionEvent })
 
 /** Writes the frames of a client. */
 export function createCallWriter(options: WireOptions): WireWriter<SessionCall> {
-  return createWriter(options, callCodec, (call) => {
-    const adapted = options.peer?.callFor(call) ?? call
-    return adapted === call ? undefined : [adapted]
-  })
+  const writer = new ItemWriter(options, callCodec)
+  return {
+    encode(calls) {
+      const frames = new FrameCutter(writer)
+      for (const call of calls) {
+        const isLockCall = call.kind === 'request' || call.kind === 'unlock'
+        frames.add(isLockCall ? call : (options.peer?.callFor(call) ?? call))
+        writer.next += 1
+      }
+      return frames.end()
+    },
+  }
 }
 
 /** Writes the frames of a node. */
 export function createEventWriter(options: WireOptions): WireWriter<SessionEvent> {
   const lengthMax = options.frameBytesMax - AROUND_ITEM_MAX
   const fits = (event: SessionEvent): boolean => codec.encode(event).length <= lengthMax
-  const writer = createWriter(options, eventCodec, (event) => {
-    const short = bounded(event)
-    const isWhole = short === event && event.kind !== 'report' && listOf(event) === undefined
-    return isWhole ? undefined : fragmentsOf(short, fits)
-  })
-  return { encode: (events) => writer.encode(options.peer?.eventsFor(events) ?? events) }
+  const writer = new ItemWriter(options, eventCodec)
+  return {
+    encode(events) {
+      const frames = new FrameCutter(writer)
+      for (const event of options.peer?.eventsFor(events) ?? events) {
+        const pieces = mayBeLong(event) ? fragmentsOf(bounded(event), fits) : [event]
+        for (let at = 0; at < pieces.length; at += 1) {
+          frames.add(pieces[at] as SessionEvent, at < pieces.length - 1)
+          writer.next += 1
+        }
+      }
+      return frames.end()
+    },
+  }
 }
 
 /** Reads the frames of a client. */
 export function createCallReader(options: WireOptions): WireReader<SessionCall> {
-  return createReader(options, callCodec, (call, isPiece) => {
-    options.peer?.heardCall(call)
-    if (isPiece) from.refuse('shape-refused')
-    return call
+  return createReader(options, callCodec, (calls) => {
+    for (const call of calls)
+      if (call.kind !== 'request' && call.kind !== 'unlock') options.peer?.heardCall(call)
   })
 }
 
 /** Reads the frames of a node. */
 export function createEventReader(options: WireOptions): WireReader<SessionEvent> {
-  const reassembler = new Reassembler()
-  return createReader(options, eventCodec, (event, isPiece) => {
-    options.peer?.heardEvent(event)
-    const whole = isPiece ? undefined : reassembler.end(event)
-    if (isPiece ? !reassembler.add(event) : whole === undefined) from.refuse('shape-refused')
-    return whole
-  })
+  const onItems = (events: readonly SessionEvent[]): void => {
+    for (const event of events) if (event.kind !== 'completion') options.peer?.heardEvent(event)
+  }
+  return createReader(options, eventCodec, onItems, new Reassembler())
+}
+
+function mayBeLong(event: SessionEvent): boolean {
+  if (event.kind === 'completion') return event.also !== undefined || event.reason !== undefined
+  return event.kind === 'report' || 'reason' in event
 }
 
 /** Truncates a long reason. Reasons are only informational, and have no length limit at their source. */
@@ -118,59 +136,56 @@ function bounded(event: SessionEvent): SessionEvent {
   return event
 }
 
-/** `cut` returns the pieces that replace an item, or the changed item. */
-function createWriter<Item>(
-  { frameBytesMax }: WireOptions,
-  items: ItemCodec<Item>,
-  cut: (item: Item) => readonly Item[] | undefined,
-): WireWriter<Item> {
-  let next = 1
-  const layout: FrameLayout<Item> = {
-    frameBytesMax,
-    itemsMax: ITEMS_MAX,
-    begin: (to) => to.uint(next),
-    write: (to, item, isPiece) => items.write(to, item, isPiece),
+/** The layout of a session's frames in one direction. */
+class ItemWriter<Item> implements FrameLayout<Item> {
+  readonly frameBytesMax: number
+  readonly itemsMax = ITEMS_MAX
+  readonly write: ItemCodec<Item>['write']
+  /** The sequence number of the next item. */
+  next = 1
+
+  constructor({ frameBytesMax }: WireOptions, items: ItemCodec<Item>) {
+    this.frameBytesMax = frameBytesMax
+    this.write = items.write
   }
-  return {
-    encode(all) {
-      const frames = new FrameCutter(layout)
-      const add = (item: Item, isPiece: boolean): void => {
-        frames.add(item, isPiece)
-        next += 1
-      }
-      for (const item of all) {
-        const pieces = cut(item)
-        if (pieces === undefined) add(item, false)
-        else for (const [at, piece] of pieces.entries()) add(piece, at < pieces.length - 1)
-      }
-      return frames.end()
-    },
+
+  begin(to: ByteWriter): void {
+    to.uint(this.next)
   }
 }
 
 const from = new ByteReader()
 
-/**
- * `join` returns the item that a piece completes. `undefined` when more pieces have to come, or when the
- * piece belongs to no item.
- */
+interface Fragments<Item> {
+  readonly first: Item | undefined
+  add(piece: Item): boolean
+  end(piece: Item): Item | undefined
+}
+
+/** `onItems` also gets the items before an error, because they may show that the peer is too old. */
 function createReader<Item>(
   { frameBytesMax }: WireOptions,
   items: ItemCodec<Item>,
-  join: (item: Item, isPiece: boolean) => Item | undefined,
+  onItems: (items: readonly Item[]) => void,
+  fragments?: Fragments<Item>,
 ): WireReader<Item> {
   let next = 1
+  const take = (head: number, read: Item[]): void => {
+    const item = items.read(from, head)
+    const isPiece = head === HEAD.other
+    if (item === undefined || (isPiece && fragments?.add(item) === true)) return
+    const whole = fragments?.first === undefined ? item : fragments.end(item)
+    if (isPiece || whole === undefined) from.refuse('shape-refused')
+    else read.push(whole)
+  }
   return {
     decode(frame) {
       from.open(frame)
       if (frame.length > frameBytesMax) from.refuse('frame-too-large')
       const first = from.uint()
       const read: Item[] = []
-      const count = readItems(from, ITEMS_MAX, (head) => {
-        const item = items.read(from, head)
-        const whole = item === undefined ? undefined : join(item, head === HEAD.other)
-        if (whole !== undefined) read.push(whole)
-      })
+      const count = readItems(from, ITEMS_MAX, take, read)
+      onItems(read)
       if (count === 0) from.refuse('empty')
       if (from.fault !== undefined) return { ok: false, reason: `bad frame: ${from.fault}` }
       if (first !== next) return { ok: false, reason: `frame ${first} came where ${next} was due` }

@@ -12,8 +12,6 @@ import { isSessionCall } from '../src/checks/check-call.ts'
 import { isSessionEvent } from '../src/checks/check-event.ts'
 import { hotCalls } from '../src/frames/hot-calls.ts'
 import { hotEvents } from '../src/frames/hot-events.ts'
-import { hotCallsWithOptions } from '../src/frames/hot-options.ts'
-import { hotCallsWithRanges, hotEventsWithRanges } from '../src/frames/hot-ranges.ts'
 import type { SessionCall, SessionEvent } from '../src/model/messages.ts'
 
 type Kind<Union, Name> = Extract<Union, { readonly kind: Name }>
@@ -135,7 +133,7 @@ const anyRange = recordOf({
 const owned = { range: anyRange, anyOrder: mostly([true], [false]), alone: rarely(flag) }
 describe('calls with ranges', () =>
   describeFixedForms({
-    forms: hotCallsWithRanges,
+    forms: hotCalls,
     isItem: isSessionCall,
     draws: [
       {
@@ -149,7 +147,7 @@ describe('calls with ranges', () =>
   }))
 describe('events with ranges', () =>
   describeFixedForms({
-    forms: hotEventsWithRanges,
+    forms: hotEvents,
     isItem: isSessionEvent,
     draws: [{ ...completion, range: anyRange }, blocking],
   }))
@@ -158,7 +156,7 @@ const label = mostly(['job', 'für', '\u{1f512}'.repeat(32), undefined], ['', 'x
 const timeoutMs = mostly([1, 0.5, 5_000, undefined], [0, -1, Number.NaN])
 describe('calls with options', () =>
   describeFixedForms({
-    forms: hotCallsWithOptions,
+    forms: hotCalls,
     isItem: isSessionCall,
     draws: [{ ...request, resource: only({ space: 'f', name: 'a' }), label, timeoutMs }, unlock],
   }))

@@ -46,14 +46,15 @@ function shortened(event: SessionEvent, fits: (event: SessionEvent) => boolean):
 
 /** Reassembles fragmented events, one at a time. */
 export class Reassembler {
-  #first: SessionEvent | undefined
+  /** The first fragment of the event that is incomplete. Only the reassembler changes it. */
+  first: SessionEvent | undefined
   #list: unknown[] = []
 
   /** Adds a fragment other than the last. Returns false when it belongs to no event. */
   add(piece: SessionEvent): boolean {
     const list = listOf(piece)
     if (list === undefined || !this.#continues(piece)) return false
-    this.#first ??= piece
+    this.first ??= piece
     for (const item of list) this.#list.push(item)
     return this.#list.length <= (piece.kind === 'report' ? WHOLE_MAX.report : WHOLE_MAX.completion)
   }
@@ -62,24 +63,24 @@ export class Reassembler {
    * The whole event that ends with this fragment. `undefined` when it does not belong to the earlier ones.
    */
   end(piece: SessionEvent): SessionEvent | undefined {
-    const first = this.#first
+    const first = this.first
     if (first === undefined) return piece
     if (!this.#continues(piece)) return undefined
     const whole = withList(piece, [...this.#list, ...(listOf(piece) ?? [])])
-    this.#first = undefined
+    this.first = undefined
     this.#list = []
     return whole
   }
 
   #continues({ kind, ...piece }: SessionEvent): boolean {
-    if (this.#first === undefined) return true
-    if (this.#first.kind !== kind || !('call' in piece)) return false
-    return 'call' in this.#first && this.#first.call === piece.call
+    if (this.first === undefined) return true
+    if (this.first.kind !== kind || !('call' in piece)) return false
+    return 'call' in this.first && this.first.call === piece.call
   }
 }
 
 /** The list of an event that may be longer than a frame. */
-export function listOf(event: SessionEvent): readonly unknown[] | undefined {
+function listOf(event: SessionEvent): readonly unknown[] | undefined {
   if (event.kind === 'report') return event.locks
   if (event.kind === 'completion') return event.also
   return undefined

@@ -7,12 +7,13 @@ import {
   ifOnly,
 } from '@holdfast/transport/internal'
 import { lockModes, type SessionEvent } from '../model/messages.ts'
+import { isPlainRange, readRange, writeRange } from './hot-ranges.ts'
 
-const HEAD = { granted: 2, unlocked: 3, blocking: 4, queued: 7 } as const
+const HEAD = { granted: 2, unlocked: 3, blocking: 4, grantedRange: 6, queued: 7 } as const
 /** Only a client that has asked gets `extendedMs`, so that form needs no version of its own. */
 const PONG = { plain: 5, extended: 8, withEpoch: 9, withBoth: 10 } as const
 const FIELDS = {
-  granted: ['kind', 'call', 'lock', 'outcome', 'mode', 'token'],
+  granted: ['kind', 'call', 'lock', 'outcome', 'mode', 'token', 'range'],
   unlocked: ['kind', 'call', 'lock', 'outcome'],
   blocking: ['kind', 'lock', 'mode'],
   pong: ['kind', 'call', 'sent', 'authorityMs', 'extendedMs', 'epoch'],
@@ -48,9 +49,18 @@ export const hotEvents: FixedForms<SessionEvent> = {
   read(from, head) {
     switch (head) {
       case HEAD.granted:
-        return readCompletion(from, 'granted')
-      case HEAD.unlocked:
-        return readCompletion(from, 'unlocked')
+      case HEAD.unlocked: {
+        // Both get the same fields, because V8 runs code on objects of one shape faster.
+        const call = from.uint()
+        const lock = from.uint()
+        const isGranted = head === HEAD.granted
+        const outcome = isGranted ? 'granted' : 'unlocked'
+        const mode = isGranted ? from.oneOf(lockModes) : undefined
+        const token = isGranted && from.flags(1) === 1 ? from.uint63() : undefined
+        return { kind: 'completion', call, lock, outcome, mode, token } as Completion
+      }
+      case HEAD.grantedRange:
+        return readGrantedRange(from)
       case HEAD.blocking:
         return { kind: 'blocking', lock: from.uint(), mode: from.oneOf(lockModes) }
       case HEAD.queued:
@@ -90,7 +100,7 @@ function readPong(from: ByteReader, head: number): Pong {
 }
 
 function writeCompletion(to: ByteWriter, event: Completion): number {
-  const { call, lock, outcome, mode, token } = event
+  const { call, lock, outcome, mode, token, range } = event
   if (outcome === 'unlocked') {
     to.byte(HEAD.unlocked)
     to.uint(call)
@@ -98,24 +108,20 @@ function writeCompletion(to: ByteWriter, event: Completion): number {
     return ifOnly(event, FIELDS.unlocked)
   }
   if (outcome !== 'granted' || mode === undefined) return 0
-  to.byte(HEAD.granted)
+  if (range !== undefined && !isPlainRange(range)) return 0
+  to.byte(range === undefined ? HEAD.granted : HEAD.grantedRange)
   to.uint(call)
   to.uint(lock)
   to.oneOf(lockModes, mode)
+  if (range !== undefined) writeRange(to, range)
   to.flags(token !== undefined)
   if (token !== undefined) to.uint63(token)
   return ifOnly(event, FIELDS.granted)
 }
 
-/**
- * Gives both kinds of completions the same fields, because V8 runs code on objects
- * of one shape faster.
- */
-function readCompletion(from: ByteReader, outcome: 'granted' | 'unlocked'): Completion {
-  const call = from.uint()
-  const lock = from.uint()
-  const isGranted = outcome === 'granted'
-  const mode = isGranted ? from.oneOf(lockModes) : undefined
-  const token = isGranted && from.flags(1) === 1 ? from.uint63() : undefined
-  return { kind: 'completion', call, lock, outcome, mode, token } as Completion
+function readGrantedRange(from: ByteReader): Completion {
+  const [call, lock, mode] = [from.uint(), from.uint(), from.oneOf(lockModes)]
+  const range = readRange(from)
+  const granted = { kind: 'completion', call, lock, outcome: 'granted', mode, range } as const
+  return from.flags(1) === 1 ? { ...granted, token: from.uint63() } : granted
 }

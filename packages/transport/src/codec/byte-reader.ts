@@ -20,51 +20,44 @@ const shortTexts = Array.from({ length: 25 }, (_, length) => Array.from({ length
 export class ByteReader {
   /** The first decoding error. Values read after an error are meaningless. */
   fault: RefusedReason | undefined
+  /** How many bytes are left; 0 after an error. Only the reader changes it. */
+  left = 0
   #bytes: Uint8Array = new Uint8Array()
   /** The same bytes as a `Buffer`, created for the first text. */
   #text: Buffer | undefined
-  #at = 0
+  #end = 0
 
   /** Starts reading new bytes, and clears the error. */
   open(bytes: Uint8Array): void {
     this.fault = undefined
     this.#bytes = bytes
     this.#text = undefined
-    this.#at = 0
-  }
-
-  /** How many bytes are left; 0 after an error. */
-  get left(): number {
-    return this.#bytes.length - this.#at
+    this.#end = bytes.length
+    this.left = bytes.length
   }
 
   /** Records a decoding error, and skips the remaining bytes. The first error wins. */
   refuse(reason: RefusedReason): void {
     this.fault ??= reason
-    this.#at = this.#bytes.length
+    this.left = 0
   }
 
   /** Reads a number from 0 to 255. */
   byte(): number {
-    const value = this.#bytes[this.#at]
-    if (value === undefined) {
-      this.refuse('cut-short')
-      return 0
-    }
-    this.#at += 1
-    return value
+    if (this.left > 0) return this.#bytes[this.#end - this.left--] as number
+    this.refuse('cut-short')
+    return 0
   }
 
   /** Reads a varint from 0 to `max`. */
   uint(max: number = Number.MAX_SAFE_INTEGER): number {
     let value = 0
     for (let unit = 1; unit <= Number.MAX_SAFE_INTEGER; unit *= 0x80) {
-      const next = this.#bytes[this.#at]
-      if (next === undefined) {
+      if (this.left === 0) {
         this.refuse('cut-short')
         return 0
       }
-      this.#at += 1
+      const next = this.#bytes[this.#end - this.left--] as number
       value += (next & 0x7f) * unit
       if (next >= 0x80) continue
       // A last byte of zero adds nothing, so the number would have a shorter form.
@@ -110,13 +103,18 @@ export class ByteReader {
     if (length > lengthMax) this.refuse('string-too-long')
     const start = this.#skip(length)
     if (this.fault !== undefined) return ''
-    if (this.#isAt(start, length, guess)) return guess
+    const bytes = this.#bytes
+    if (length === guess.length) {
+      let same = 0
+      while (same < length && bytes[start + same] === guess.charCodeAt(same)) same += 1
+      if (same === length) return guess
+    }
     const codes = shortTexts[length]
     if (codes !== undefined) {
-      for (let at = 0; at < length; at += 1) codes[at] = this.#bytes[start + at] as number
+      for (let at = 0; at < length; at += 1) codes[at] = bytes[start + at] as number
       return String.fromCharCode(...codes)
     }
-    const { buffer, byteOffset, byteLength } = this.#bytes
+    const { buffer, byteOffset, byteLength } = bytes
     this.#text ??= Buffer.from(buffer, byteOffset, byteLength)
     return this.#text.toString('latin1', start, start + length)
   }
@@ -125,22 +123,15 @@ export class ByteReader {
   bytes(): Uint8Array {
     const length = this.uint()
     const start = this.#skip(length)
-    return this.#bytes.subarray(start, this.#at)
+    return this.#bytes.subarray(start, this.#end - this.left)
   }
 
   /** Skips `length` bytes, and returns their start offset. */
   #skip(length: number): number {
-    const start = this.#at
-    if (start + length > this.#bytes.length) this.refuse('cut-short')
-    else this.#at += length
+    const start = this.#end - this.left
+    if (length > this.left) this.refuse('cut-short')
+    else this.left -= length
     return start
-  }
-
-  #isAt(start: number, length: number, text: string): boolean {
-    if (text.length !== length) return false
-    let index = 0
-    while (index < length && this.#bytes[start + index] === text.charCodeAt(index)) index += 1
-    return index === length
   }
 
   #eight(): void {

@@ -6,10 +6,6 @@ const BLOCK_BYTES = 8_192
 /** The longest value that is written without a length: a `uint`. */
 const VALUE_BYTES_MAX = 8
 
-/** For the two halves of a 64-bit value. */
-const eight = new DataView(new ArrayBuffer(8))
-const eightBytes = new Uint8Array(eight.buffer)
-
 /**
  * Writes frames byte by byte. `ByteReader` has a method of the same name for each value.
  *
@@ -19,31 +15,32 @@ const eightBytes = new Uint8Array(eight.buffer)
 export class ByteWriter {
   /** True when a method got a value that it cannot write exactly. `takeBack` and `begin` clear it. */
   refused = false
+  /** How many bytes the frame has so far. Only the writer changes it. */
+  length = 0
   #block: Buffer = Buffer.alloc(0)
+  #view: DataView = new DataView(this.#block.buffer)
   #start = 0
-  #at = 0
+  /** How long the frame can get in this block. */
+  #room = 0
 
   /** Begins a frame. Drops an earlier frame that was not ended. */
   begin(): void {
-    this.#at = this.#start
+    this.length = 0
     this.refused = false
-  }
-
-  /** How many bytes the frame has so far. */
-  get length(): number {
-    return this.#at - this.#start
   }
 
   /** Drops the bytes of the frame beyond that length. */
   takeBack(length: number): void {
-    this.#at = this.#start + length
+    this.length = length
     this.refused = false
   }
 
   /** Ends the frame and returns it. The next bytes belong to another frame. */
   end(): Uint8Array {
-    const frame = this.#block.subarray(this.#start, this.#at)
-    this.#start = this.#at
+    const frame = this.#block.subarray(this.#start, this.#start + this.length)
+    this.#start += this.length
+    this.#room -= this.length
+    this.length = 0
     // A short frame that is stored somewhere keeps its whole block in memory. So a long block serves only one
     // frame.
     if (this.#block.length > BLOCK_BYTES) this.#moveToNextBlock(0)
@@ -53,15 +50,14 @@ export class ByteWriter {
   /** Copies the frame instead of ending it. For a few bytes that is much cheaper than the view that `end` makes. */
   copyTo(target: Uint8Array, offset: number): void {
     const block = this.#block
-    for (let from = this.#start, to = offset; from < this.#at; from += 1, to += 1)
-      target[to] = block[from] as number
+    for (let at = 0; at < this.length; at += 1)
+      target[offset + at] = block[this.#start + at] as number
   }
 
   /** Writes a number from 0 to 255. */
   byte(value: number): void {
-    if (this.#at === this.#block.length) this.#moveToNextBlock(1)
-    this.#block[this.#at] = value
-    this.#at += 1
+    if (this.length === this.#room) this.#moveToNextBlock(1)
+    this.#block[this.#start + this.length++] = value
   }
 
   /**
@@ -73,9 +69,9 @@ export class ByteWriter {
       this.refused = true
       return
     }
-    if (this.#at + VALUE_BYTES_MAX > this.#block.length) this.#moveToNextBlock(VALUE_BYTES_MAX)
+    if (this.length + VALUE_BYTES_MAX > this.#room) this.#moveToNextBlock(VALUE_BYTES_MAX)
     const block = this.#block
-    let at = this.#at
+    let at = this.#start + this.length
     let rest = value
     while (rest >= 0x80) {
       block[at] = rest | 0x80
@@ -83,7 +79,7 @@ export class ByteWriter {
       rest = rest < 0x8000_0000 ? rest >>> 7 : Math.floor(rest / 0x80)
     }
     block[at] = rest
-    this.#at = at + 1
+    this.length = at + 1 - this.#start
   }
 
   /** Writes an enum value as its index in the list, a `uint`. Both sides must use the same list order. */
@@ -93,21 +89,24 @@ export class ByteWriter {
 
   /** Writes up to four flags, the first in the lowest bit of a byte. */
   flags(a: boolean, b = false, c = false, d = false): void {
-    this.byte((a ? 1 : 0) | (b ? 2 : 0) | (c ? 4 : 0) | (d ? 8 : 0))
+    if (this.length === this.#room) this.#moveToNextBlock(1)
+    this.#block[this.#start + this.length++] = (a ? 1 : 0) | (b ? 2 : 0) | (c ? 4 : 0) | (d ? 8 : 0)
   }
 
   /** Writes a bigint from 0 to 2^63 - 1 (`isToken`) as eight big-endian bytes. */
   uint63(value: bigint): void {
-    if (!isToken(value)) this.refused = true
-    else eight.setBigUint64(0, value)
-    this.#eight()
+    if (this.length + 8 > this.#room) this.#moveToNextBlock(8)
+    if (isToken(value)) this.#view.setBigUint64(this.#start + this.length, value)
+    else this.refused = true
+    this.length += 8
   }
 
   /** Writes a duration, 0 or more, as a big-endian IEEE 754 double. */
   millis(value: Millis): void {
-    if (!isMillis(value)) this.refused = true
-    eight.setFloat64(0, value)
-    this.#eight()
+    if (this.length + 8 > this.#room) this.#moveToNextBlock(8)
+    if (isMillis(value)) this.#view.setFloat64(this.#start + this.length, value)
+    else this.refused = true
+    this.length += 8
   }
 
   /** Writes a Latin-1 string (U+0000 to U+00FF): its length, then one byte per character. */
@@ -118,44 +117,32 @@ export class ByteWriter {
     }
     const { length } = text
     this.uint(length)
-    this.#ensureCapacity(length)
+    if (this.length + length > this.#room) this.#moveToNextBlock(length)
     const block = this.#block
-    const at = this.#at
+    const at = this.#start + this.length
     for (let index = 0; index < length; index += 1) {
       const character = text.charCodeAt(index)
       if (character > 0xff) this.refused = true
       block[at + index] = character
     }
-    this.#at = at + length
+    this.length += length
   }
 
   /** Writes the number of bytes, and the bytes. */
   bytes(value: Uint8Array): void {
     this.uint(value.length)
-    this.#ensureCapacity(value.length)
-    this.#block.set(value, this.#at)
-    this.#at += value.length
-  }
-
-  #eight(): void {
-    this.#ensureCapacity(8)
-    for (let index = 0; index < 8; index += 1) {
-      this.#block[this.#at + index] = eightBytes[index] as number
-    }
-    this.#at += 8
-  }
-
-  #ensureCapacity(more: number): void {
-    if (this.#at + more > this.#block.length) this.#moveToNextBlock(more)
+    if (this.length + value.length > this.#room) this.#moveToNextBlock(value.length)
+    this.#block.set(value, this.#start + this.length)
+    this.length += value.length
   }
 
   #moveToNextBlock(more: number): void {
-    const written = this.#block.subarray(this.#start, this.#at)
-    const needed = written.length + more
-    this.#block = Buffer.allocUnsafeSlow(Math.max(BLOCK_BYTES, 2 * needed))
+    const written = this.#block.subarray(this.#start, this.#start + this.length)
+    this.#room = Math.max(BLOCK_BYTES, 2 * (this.length + more))
+    this.#block = Buffer.allocUnsafeSlow(this.#room)
     this.#block.set(written)
+    this.#view = new DataView(this.#block.buffer, this.#block.byteOffset)
     this.#start = 0
-    this.#at = written.length
   }
 }
 

@@ -35,7 +35,7 @@ export class FrameCutter<Item> {
     if (this.#items === 0) this.#begin()
     const start = writer.length
     this.#layout.write(writer, item, isOther)
-    invariant(!writer.refused, 'what stands around an item can be written')
+    if (writer.refused) invariant(false, 'what stands around an item can be written')
     const { length } = writer
     const fits = length <= frameBytesMax
     const isLong = !fits || length > SHARED_FRAME_BYTES

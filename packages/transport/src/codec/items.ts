@@ -77,15 +77,16 @@ export function createItemCodec<Item>({
  * Reads the items of a frame, up to its end, and returns their number. `take` gets the head of each, and reads
  * the rest.
  */
-export function readItems(
+export function readItems<Into>(
   from: ByteReader,
   itemsMax: number,
-  take: (head: number) => void,
+  take: (head: number, into: Into) => void,
+  into?: Into,
 ): number {
   let count = 0
   for (; from.left > 0; count += 1) {
     if (count === itemsMax) from.refuse('array-too-long')
-    else take(from.byte())
+    else take(from.byte(), into as Into)
   }
   return count
 }

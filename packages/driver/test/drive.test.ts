@@ -72,6 +72,26 @@ async function endOfTask(): Promise<void> {
 }
 
 describe('a driver', () => {
+  it('lets inputs bypass it after any pause, but not behind a waiting one', async () => {
+    const { clock, driver } = start()
+    await clock.settle()
+    clock.stall(1_000)
+    expect(driver.mayBypass(1, clock.now())).toBe(true)
+    driver.push(say('a'))
+    expect(driver.mayBypass(1, clock.now())).toBe(false)
+  })
+
+  it('lets a flood bypass it for one time slice in each turn of the event loop', async () => {
+    const { clock, driver } = start()
+    for (let turn = 0; turn < 3; turn += 1) {
+      await clock.settle()
+      const begun = clock.now()
+      for (let frame = 0; frame < 100 && driver.mayBypass(100, clock.now()); frame += 1)
+        clock.stall(1)
+      expect(clock.now() - begun).toBe(7)
+    }
+  })
+
   it('handles batched inputs of several tasks in one turn, and others in their own task', async () => {
     const { clock, turns, driver } = start({ isBatched: (input) => input.word !== 'now' })
     await clock.settle()

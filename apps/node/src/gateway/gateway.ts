@@ -1,4 +1,5 @@
 /** The server side of client connections: decodes calls from frames, and encodes events. */
+import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { MEMBER_PROGRAM, type OwnCall, offerIn, refusalOf } from '@holdfast/session/internal'
 import { createCallReader, createEventWriter, PeerVersion } from '@holdfast/session/wire'
@@ -8,7 +9,7 @@ import { setTimeout } from '@holdfast/transport/timers'
 import { FlushScheduler } from './flush-scheduler.ts'
 import { type Pausable, pausable } from './pausable.ts'
 import { type ProcessTable, type ReportEnd, watchProcess } from './proof-of-death.ts'
-import type { ClientDispatcher } from './session-dispatcher.ts'
+import type { ClientDispatcher, Frame } from './session-dispatcher.ts'
 import { type SessionLifecycleEvent, SessionWatch } from './session-watch.ts'
 import { type Reader, SlowReaders, type UnreadLimits } from './slow-readers.ts'
 
@@ -29,6 +30,8 @@ export const GATEWAY_LIMITS: GatewayLimits = {
 
 export interface GatewayOptions {
   readonly dispatcher: ClientDispatcher
+  /** Reads the clock for a frame of so many calls. Without it no call is answered at once. */
+  readonly beginFrame?: (calls: number) => Instant
   readonly frameBytesMax: number
   readonly limits: GatewayLimits
   /** Called when the node has closed a channel, with the client and the reason. */
@@ -189,7 +192,7 @@ class ClientChannel implements Reader {
     const { refusal } = this.#peer
     if (refusal !== undefined) this.#refuse(refusal)
     else if (!read.ok) this.turnAway(read.reason)
-    else for (const call of read.items) this.#onCall(call)
+    else this.#onCalls(read.items)
   }
 
   /** Unlike the reason of a channel's end, this event reaches the program in every release and transport. */
@@ -199,37 +202,41 @@ class ClientChannel implements Reader {
     this.turnAway(detail)
   }
 
-  #onCall(call: SessionCall): void {
-    const { dispatcher } = this.#options
-    const { sessionCallsMax } = this.#options.limits
-    this.#watch?.onCall(call)
-    if (uncounted.has(call.kind)) {
-      this.#onOwnCall(call)
-      return
+  #onCalls(calls: readonly SessionCall[]): void {
+    const { beginFrame, limits } = this.#shared
+    const frame = beginFrame && { now: beginFrame(calls.length), onAnswer: this.#send }
+    for (const call of calls) {
+      if (this.#watch?.isAnnounced === false) this.#watch.onCall(call)
+      const isUnlock = call.kind === 'unlock'
+      if (!isUnlock && call.kind !== 'request' && uncounted.has(call.kind)) {
+        this.#onOwnCall(call, frame)
+        continue
+      }
+      this.#unansweredCalls += 1
+      if (this.#unansweredCalls <= limits.sessionCallsMax || isUnlock)
+        this.#options.dispatcher.call(this.#session, call, frame)
+      else {
+        const reason = `more than ${limits.sessionCallsMax} calls wait in this session; let some of them end`
+        this.#send(refusalOf(call, reason))
+      }
     }
-    this.#unansweredCalls += 1
-    if (this.#unansweredCalls <= sessionCallsMax || call.kind === 'unlock') {
-      dispatcher.call(this.#session, call, this.#send)
-      return
-    }
-    const reason = `more than ${sessionCallsMax} calls wait in this session; let some of them end`
-    this.#send(refusalOf(call, reason))
   }
 
-  #onOwnCall(call: SessionCall): void {
+  #onOwnCall(call: SessionCall, frame: Frame | undefined): void {
     this.#isLink ||= call.kind === 'link'
     if (call.kind === 'ticket') this.secret = offerIn(call.ticket)?.secret
     else if ('secret' in call) this.secret = call.secret
     else if (call.kind === 'ping' && call.renews) this.#gateway.onRenewal(call.renews.secret)
     if (call.kind === 'reopen') this.#reopen()
-    else this.#options.dispatcher.call(this.#session, call, this.#send)
+    else this.#options.dispatcher.call(this.#session, call, frame)
   }
 
   /** Sends the events of one turn in one frame. */
   readonly #send = (event: SessionEvent): void => {
-    this.#watch?.onEvent(event)
+    const isCompletion = event.kind === 'completion'
+    if (!isCompletion) this.#watch?.onEvent(event)
     if (this.#ended || this.#stuck) return
-    if (endsCall(event)) this.#unansweredCalls -= 1
+    if (isCompletion || endsCall(event)) this.#unansweredCalls -= 1
     this.#events.push(event)
     this.#flushScheduler.plan(event)
     if (event.kind === 'closed') this.#endLater()

@@ -2,6 +2,7 @@
  * Connects remote and in-process sessions to the node's state machine: numbers them, turns their calls into
  * inputs, and dispatches events back to them.
  */
+import type { Instant } from '@holdfast/primitives'
 import type { SessionCall, SessionEvent } from '@holdfast/session'
 import { queueMicrotask } from '@holdfast/transport/timers'
 import type { NodeInput, SessionNumber } from '../machine/index.ts'
@@ -21,8 +22,8 @@ export interface SessionDispatcher {
    * afterwards.
    */
   open(program: SessionLabel, onEvents: OnEvents, flowControl?: FlowControl): SessionNumber
-  /** If the node can answer at once, `onAnswer` gets that event instead of `onEvents`, before this returns. */
-  call(session: SessionNumber, call: SessionCall, onAnswer?: OnAnswer): void
+  /** If the node can answer at once, the frame gets that event instead of `onEvents`, before this returns. */
+  call(session: SessionNumber, call: SessionCall, frame?: Frame): void
   /** The connection has ended: see the input `session-gone`. A proof of death may follow in a second call. */
   gone(session: SessionNumber, isDead: boolean): void
   /**
@@ -51,7 +52,17 @@ export type SessionLabel = Pick<
 export type ClientDispatcher = Pick<SessionDispatcher, 'open' | 'call' | 'gone' | 'abandon'>
 
 export type OnEvents = (events: readonly SessionEvent[]) => void
-export type OnAnswer = (event: SessionEvent) => void
+export type AnswerNow = (
+  session: SessionNumber,
+  call: SessionCall,
+  now: Instant,
+) => SessionEvent | undefined
+
+/** Calls that came together. One reading of the clock serves them all, because it was taken after they came. */
+export interface Frame {
+  readonly now: Instant
+  onAnswer(event: SessionEvent): void
+}
 
 interface Program {
   readonly onEvents: OnEvents
@@ -67,7 +78,7 @@ interface Program {
  */
 export function createSessionDispatcher(
   put: (input: NodeInput) => boolean,
-  answerNow?: (session: SessionNumber, call: SessionCall) => SessionEvent | undefined,
+  answerNow?: AnswerNow,
 ): SessionDispatcher {
   const programs = new Map<SessionNumber, Program>()
   let last: SessionNumber = 0
@@ -85,11 +96,11 @@ export function createSessionDispatcher(
       put({ kind: 'session-opened', session: last, ...program })
       return last
     },
-    call(session, call, onAnswer) {
+    call(session, call, frame) {
       const program = programs.get(session)
       if (program === undefined || (program.isOver && call.kind !== 'close')) return
-      const answer = onAnswer && answerNow?.(session, call)
-      if (answer !== undefined) onAnswer?.(answer)
+      const answer = frame && answerNow?.(session, call, frame.now)
+      if (answer !== undefined) frame?.onAnswer(answer)
       else if (!put({ kind: 'session-call', session, call })) program.flowControl?.pause()
     },
     gone(session, isDead) {

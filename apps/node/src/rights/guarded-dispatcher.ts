@@ -10,7 +10,7 @@ import { clearTimeout, queueMicrotask, setTimeout } from '@holdfast/transport/ti
 import type {
   ClientDispatcher,
   FlowControl,
-  OnAnswer,
+  Frame,
   OnEvents,
   SessionLabel,
 } from '../gateway/session-dispatcher.ts'
@@ -133,10 +133,10 @@ export class GuardedDispatcher implements ClientDispatcher, RestrictedSession, V
     if (Number.isFinite(this.user.locksMax)) this.#putQuota()
   }
 
-  call(_: SessionNumber, call: SessionCall, onAnswer?: OnAnswer): void {
+  call(_: SessionNumber, call: SessionCall, frame?: Frame): void {
     const refusal = this.#slot?.onCall(call, this.user)
     if (refusal !== undefined) this.#turnAway(refusal)
-    else if (this.#waiting === undefined) this.#authorize(call, onAnswer)
+    else if (this.#waiting === undefined) this.#authorize(call, frame)
     else this.#onFirstCall(this.#waiting, call)
   }
 
@@ -149,7 +149,7 @@ export class GuardedDispatcher implements ClientDispatcher, RestrictedSession, V
     for (const one of calls.values()) this.#authorize(one)
   }
 
-  #authorize(call: SessionCall, onAnswer?: OnAnswer): void {
+  #authorize(call: SessionCall, frame?: Frame): void {
     if (this.#session === NO_SESSION || this.#lost?.takeWithheld(call) === true) return
     if (call.kind === 'ping' && call.tokenDigest !== undefined) this.#onToken(call.tokenDigest)
     const forbidden = authorize(this, call)
@@ -158,7 +158,7 @@ export class GuardedDispatcher implements ClientDispatcher, RestrictedSession, V
       if (action !== undefined) this.#logAction(action)
       // The completion of an uncontended call names nobody else, so it needs no `#show`.
       const isShownAsIs = this.#lost === undefined && call.kind !== 'ping'
-      this.pass(withoutHiddenSearch(this.user, call), isShownAsIs ? onAnswer : undefined)
+      this.pass(withoutHiddenSearch(this.user, call), isShownAsIs ? frame : undefined)
       return
     }
     this.#lost ??= new LostRights(this)
@@ -167,8 +167,8 @@ export class GuardedDispatcher implements ClientDispatcher, RestrictedSession, V
     this.notify(refusalOf(call, forbidden.reason, 'forbidden'))
   }
 
-  pass(call: SessionCall, onAnswer?: OnAnswer): void {
-    this.#guard.dispatcher.call(this.#session, call, onAnswer)
+  pass(call: SessionCall, frame?: Frame): void {
+    this.#guard.dispatcher.call(this.#session, call, frame)
   }
 
   notify(event: SessionEvent): void {

@@ -16,7 +16,7 @@ import type { Driver, PeerDirectory, PeerFact } from '@holdfast/driver/internal'
 import { TIMINGS } from '@holdfast/membership/internal'
 import type { Incarnation, Instant, Millis } from '@holdfast/primitives'
 import { unreachable } from '@holdfast/primitives/internal'
-import type { SessionCall, SessionEvent } from '@holdfast/session'
+import type { SessionEvent } from '@holdfast/session'
 import type { NodeStatus } from '@holdfast/session/internal'
 import { type Channel, createPacketCodec, type Transport } from '@holdfast/transport'
 import {
@@ -30,7 +30,11 @@ import { createGateway, GATEWAY_LIMITS, type Gateway } from '../gateway/gateway.
 import { hotMessages } from '../gateway/hot-messages.ts'
 import type { EngineNow, Reach } from '../gateway/local-port.ts'
 import { PeerWatch } from '../gateway/peer-watch.ts'
-import { createSessionDispatcher, type SessionDispatcher } from '../gateway/session-dispatcher.ts'
+import {
+  type AnswerNow,
+  createSessionDispatcher,
+  type SessionDispatcher,
+} from '../gateway/session-dispatcher.ts'
 import { idOfSecret } from '../gateway/session-id.ts'
 import { watchLongWaits } from '../host/long-waits.ts'
 import { watchMemory } from '../host/memory.ts'
@@ -56,8 +60,6 @@ import { isDiskless, membershipOptions } from './membership-options.ts'
 import type { StartEnd } from './node.ts'
 import { reachOf } from './reach-member.ts'
 import type { IncarnationOptions } from './transport-setup.ts'
-
-const PAUSE_MS: Millis = 2
 
 interface Parts {
   readonly options: IncarnationOptions
@@ -91,9 +93,8 @@ export class RunningIncarnation {
   }
   readonly #clockGuard = createClockGuard(this.#clock)
   readonly #peerWatch = new PeerWatch((event) => this.#notify(event), this.#clock.now)
-  /** When the last call of a client came, and when the last pause between such calls ended. */
-  #calledAt: Instant = 0
-  #pausedUntil: Instant = 0
+  /** True while the calls of the present frame may skip the driver. They must overtake no input (Q3). */
+  #isBypassing = false
   #driver: Driver<NodeInput> | undefined
   #machine: NodeMachine | undefined
   #closing: Promise<void> | undefined
@@ -108,6 +109,7 @@ export class RunningIncarnation {
     this.dispatcher = createSessionDispatcher((input) => this.put(input), this.#answerNow)
     this.#gateway = createGateway({
       dispatcher: this.dispatcher,
+      beginFrame: this.#beginFrame,
       frameBytesMax: SHARED_FRAME_BYTES,
       limits: { ...GATEWAY_LIMITS, allUnreadMax: memoryForUnread(), ...options.limits },
       onTurnedAway: (client, reason) =>
@@ -144,15 +146,16 @@ export class RunningIncarnation {
     return isAllowed ? this.#machine?.engine : undefined
   }
 
-  /** Skips the driver when it would only pass the call on: no input waits, and it has no clock jump to report. */
-  readonly #answerNow = (session: number, call: SessionCall): SessionEvent | undefined => {
+  /** A frame skips the driver when that would only pass its calls on: no input waits, and no clock has jumped. */
+  readonly #beginFrame = (calls: number): Instant => {
     const now = this.#clock.now()
-    if (now - this.#calledAt > PAUSE_MS) this.#pausedUntil = now
-    this.#calledAt = now
-    // The driver's time slice bounds a flood of calls. The first calls after a pause are none.
-    const sliceAt = now - this.#pausedUntil < PAUSE_MS ? 0 : now
-    if (!this.#driver?.isIdle(sliceAt) || !this.#clockGuard.isSteady(now, timeOfDay()))
-      return undefined
+    this.#isBypassing =
+      this.#driver?.mayBypass(calls, now) === true && this.#clockGuard.isSteady(now, timeOfDay())
+    return now
+  }
+
+  readonly #answerNow: AnswerNow = (session, call, now) => {
+    if (!this.#isBypassing) return undefined
     const event = this.#machine?.answerNow(session, call, now)
     if (event !== undefined) this.#parts.options.tally?.onSessionEvent(session, event)
     return event
@@ -236,6 +239,7 @@ export class RunningIncarnation {
   }
 
   put(input: NodeInput): boolean {
+    this.#isBypassing = false
     this.#parts.options.tally?.onInput(input)
     return this.#driver === undefined || this.#closing !== undefined || this.#driver.push(input)
   }
@@ -286,6 +290,7 @@ export class RunningIncarnation {
 
   #stopActing(): void {
     const { options, incarnation } = this.#parts
+    this.#isBypassing = false
     this.#driver?.stop()
     options.register?.noteEnd?.({ node: options.name, incarnation })
   }

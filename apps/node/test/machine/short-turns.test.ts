@@ -56,6 +56,25 @@ test('Q3: a call overtakes no event of an unfinished turn', () => {
   expect(machine.answerNow(session, unlock, cluster.now)).toMatchObject({ outcome: 'unlocked' })
 })
 
+test('Q3: one check serves no call of another session, and none after another input', () => {
+  const { cluster, session, machine } = start()
+  const ask = (from: number, lock: number) => {
+    const [resource, terms] = [
+      { space: 's', name: `${lock}` },
+      { noQueue: false, useValue: false, notify: false },
+    ]
+    const call = { kind: 'request', call: lock, lock, resource, mode: 'EX', ...terms } as const
+    return machine.answerNow(from, call, cluster.now)
+  }
+  expect([ask(session, 1), ask(session, 2)]).toMatchObject([{ lock: 1 }, { lock: 2 }])
+  expect(ask(session + 1, 3)).toBeUndefined()
+  machine.drain()
+  expect(ask(session, 4)).toMatchObject({ outcome: 'granted' })
+  machine.handle({ kind: 'session-gone', session, isDead: false }, cluster.now)
+  machine.drain()
+  expect(ask(session, 5)).toBeUndefined()
+})
+
 test('a node that has stalled beyond its lease grants nothing', () => {
   const { cluster, session, pair } = start()
   pair('a')

@@ -12,13 +12,22 @@ export const fastPathPlants: readonly Bug[] = [
     note: 'N1, T2: a node grants in a short turn before it notices that its lease has ended',
   },
   {
+    name: 'check-outlasts-its-instant',
+    seed: 6,
+    schedule: 'eager-client',
+    file: 'apps/node/src/machine/short-turns.ts',
+    find: ' && now === this.#checkedAt',
+    replace: '',
+    note: 'Q2: the check of the lease for one frame also serves later frames',
+  },
+  {
     name: 'short-turn-overtakes',
     seed: 1,
     schedule: 'busy-recovery',
     file: 'apps/node/src/machine/node-machine.ts',
     find: 'return this.#shortTurns.answer(session, call, now)',
     replace:
-      'if (this.membership.mayContinue(now)) return this.#sessionManager.answerNow(session, call, now)',
+      'const open = this.membership.mayContinue(now) && this.#sessionManager.heardWhileServing(session, now); if (open) return this.#sessionManager.answerNow(open, call, now)',
     note: 'T3 of short turns: a call takes a short turn ahead of waiting calls, or during recovery',
   },
   {

@@ -224,18 +224,21 @@ export class SessionManager {
     )
   }
 
-  /** The response to a call that fits a short turn (Q1). Call this only while `isServing`. */
-  answerNow(session: SessionNumber, call: SessionCall, now: Instant): SessionEvent | undefined {
-    const { routes, engine } = this.#context
+  /** Notes a call of the session. Returns it, unless it has ended or is failing over (Q3). */
+  heardWhileServing(session: SessionNumber, now: Instant): OpenSession | undefined {
     const open = this.#sessions.heard(session, now)
-    const phase = routes.table.get(session)?.phase ?? 'serving'
-    if (open === undefined || open.refusal !== undefined) return undefined
-    if (phase !== 'serving' || this.#gate.isClosed(session)) return undefined
+    const phase = this.#context.routes.table.get(session)?.phase ?? 'serving'
+    const isServed = open?.refusal === undefined && phase === 'serving'
+    return isServed && !this.#gate.isClosed(session) ? open : undefined
+  }
+
+  /** The response to a call that fits a short turn (Q1). Call this only while `isServing`. */
+  answerNow(open: OpenSession, call: SessionCall, now: Instant): SessionEvent | undefined {
     if (call.kind === 'ping' && this.#pings.isPlain(open, call, now))
       return this.#pings.answer(open, call, now)
     if (call.kind !== 'request' && call.kind !== 'unlock') return undefined
     open.hasCalled = true
-    return engine.completeNow(session, call, now)
+    return this.#context.engine.completeNow(open.session, call, now)
   }
 
   /** Tells a client of 0.5.0 whether its locks would survive a crash of this node. It changes nothing. */

@@ -205,20 +205,21 @@ class ClientChannel implements Reader {
   #onCalls(calls: readonly SessionCall[]): void {
     const { beginFrame, limits } = this.#shared
     const frame = beginFrame && { now: beginFrame(calls.length), onAnswer: this.#send }
+    let isWatched = true
     for (const call of calls) {
-      if (this.#watch?.isAnnounced === false) this.#watch.onCall(call)
       const isUnlock = call.kind === 'unlock'
-      if (!isUnlock && call.kind !== 'request' && uncounted.has(call.kind)) {
+      const isLockCall = isUnlock || call.kind === 'request'
+      // In a run of lock calls, only the first can tell the watch anything.
+      if (isWatched || !isLockCall) this.#watch?.onCall(call)
+      isWatched = !isLockCall
+      if (!isLockCall && uncounted.has(call.kind)) {
         this.#onOwnCall(call, frame)
         continue
       }
       this.#unansweredCalls += 1
       if (this.#unansweredCalls <= limits.sessionCallsMax || isUnlock)
         this.#options.dispatcher.call(this.#session, call, frame)
-      else {
-        const reason = `more than ${limits.sessionCallsMax} calls wait in this session; let some of them end`
-        this.#send(refusalOf(call, reason))
-      }
+      else this.#send(refusalOf(call, tooManyCalls(limits)))
     }
   }
 
@@ -316,6 +317,10 @@ const uncounted: ReadonlySet<SessionCall['kind']> = new Set<OwnCall['kind']>([
   'reclaim',
   'reclaims-end',
 ])
+
+function tooManyCalls({ sessionCallsMax }: GatewayLimits): string {
+  return `more than ${sessionCallsMax} calls wait in this session; let some of them end`
+}
 
 /** True for the one event that ends a call. Pongs, `queued` and the end of the session do not count. */
 function endsCall(event: SessionEvent): boolean {

@@ -48,7 +48,7 @@ export class SessionWatch {
   #client: string
   #opened: { readonly session: string; readonly since: Instant } | undefined
   /** The opening is reported with the first call after `introduce`, which has the secret of the session. */
-  isAnnounced = false
+  #isAnnounced = false
   /** True for a link, a side connection or an `attach`. None has a session of its own until the client confirms. */
   #isFailover = false
   #ids: Pick<SessionProgram, 'id'> = {}
@@ -59,8 +59,8 @@ export class SessionWatch {
     this.#notify = notify
   }
 
-  /** Needs only the calls before `isAnnounced`. */
   onCall(call: SessionCall): void {
+    if (this.#isAnnounced) return
     const offer = call.kind === 'ticket' ? offerIn(call.ticket) : undefined
     const secret = call.kind === 'attach' ? call.secret : offer?.secret
     if (secret !== undefined) this.#ids = { id: idOfSecret(secret) }
@@ -72,13 +72,13 @@ export class SessionWatch {
   onEvent(event: SessionEvent): void {
     if (event.kind === 'opened') {
       this.#opened = { session: event.session, since: performance.now() }
-      if (this.isAnnounced) this.#announce()
+      if (this.#isAnnounced) this.#announce()
     }
     if (event.kind === 'closed') this.onEnd(event.reason, event.detail)
   }
 
   #announce(): void {
-    this.isAnnounced = true
+    this.#isAnnounced = true
     const program = this.#program()
     if (program === undefined) return
     this.#notify({
@@ -89,8 +89,8 @@ export class SessionWatch {
   }
 
   onEnd(reason: string, detail?: string): void {
-    if (this.#isFailover && !this.isAnnounced) return
-    if (!this.isAnnounced) this.#announce()
+    if (this.#isFailover && !this.#isAnnounced) return
+    if (!this.#isAnnounced) this.#announce()
     const program = this.#program()
     if (program === undefined || this.#opened === undefined) return
     const forMs = Math.round(performance.now() - this.#opened.since)

@@ -82,9 +82,12 @@ export class ByteWriter {
     this.length = at + 1 - this.#start
   }
 
-  /** Writes an enum value as its index in the list, a `uint`. Both sides must use the same list order. */
+  /** Writes an enum value as its index in a list of up to 128. Both sides must use the same list order. */
   oneOf<Word>(choices: readonly Word[], choice: Word): void {
-    this.uint(choices.indexOf(choice))
+    const index = choices.indexOf(choice)
+    if (index < 0 || index >= 0x80) this.refused = true
+    if (this.length === this.#room) this.#moveToNextBlock(1)
+    this.#block[this.#start + this.length++] = index
   }
 
   /** Writes up to four flags, the first in the lowest bit of a byte. */
@@ -116,8 +119,10 @@ export class ByteWriter {
       return
     }
     const { length } = text
-    this.uint(length)
-    if (this.length + length > this.#room) this.#moveToNextBlock(length)
+    if (this.length + VALUE_BYTES_MAX + length > this.#room)
+      this.#moveToNextBlock(VALUE_BYTES_MAX + length)
+    if (length < 0x80) this.#block[this.#start + this.length++] = length
+    else this.uint(length)
     const block = this.#block
     const at = this.#start + this.length
     for (let index = 0; index < length; index += 1) {

@@ -258,6 +258,7 @@ export class NodeParts {
         },
       },
       engineLimitsOf(options),
+      options.hashSeed,
     )
   }
 

@@ -3,6 +3,7 @@
  * external events into inputs.
  */
 
+import { randomInt } from 'node:crypto'
 import { getHeapStatistics } from 'node:v8'
 import {
   type Clock,
@@ -188,6 +189,7 @@ export class RunningIncarnation {
       timeOfDay: timeOfDay(),
       release: releaseOfNode(),
       idOf: idOfSecret,
+      hashSeed: randomInt(2 ** 30),
       ...(options.limits === undefined ? {} : { limits: options.limits }),
     })
     this.#machine = machine

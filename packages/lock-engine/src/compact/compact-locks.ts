@@ -20,7 +20,6 @@
  */
 
 import type { Epoch, NodeId } from '@holdfast/primitives'
-import type { Draft } from '@holdfast/primitives/internal'
 import type { Directory } from '../directory/directory.ts'
 import type { CompactIndex, CompactOfSession } from '../holder/compact-index.ts'
 import type { HolderTable } from '../holder/holder-table.ts'
@@ -36,20 +35,14 @@ import {
   modeOf,
   packModeAndFlags,
   reportedNumberOf,
-  tokenOfCompact,
   unmastered,
   valueOfCompact,
 } from '../model/compact-lock.ts'
-import { eraOf, hasTokenLeft } from '../model/fencing-tokens.ts'
+import { eraOf, hasTokenLeft, tokenOf } from '../model/fencing-tokens.ts'
 import { has } from '../model/flags.ts'
 import { canWrite, rankOf } from '../model/lock-mode.ts'
 import type { EngineEvent, LockCall, ResourceName, ValueBlock } from '../model/messages.ts'
-import {
-  isPlainRequest,
-  isPlainUnlock,
-  type Plain,
-  type PlainRequest,
-} from '../model/plain-calls.ts'
+import { isPlainRequest, isPlainUnlock, type Plain } from '../model/plain-calls.ts'
 import { keyOf, nameError, nameOf, type ResourceKey, rootOf } from '../model/resource-key.ts'
 import type { LockMessage } from '../protocol/lock-messages.ts'
 import type { WriterRecord } from '../protocol/transfer.ts'
@@ -80,7 +73,7 @@ export interface CompactTables {
 }
 
 export class CompactLocks {
-  readonly names: CompactTable = new CompactTable()
+  readonly names: CompactTable
   readonly reader: CompactReader
   readonly masterCopies: CompactMasterCopies
   readonly processCopies: ProcessCopies
@@ -92,7 +85,8 @@ export class CompactLocks {
   readonly #holder: CompactIndex
   readonly isOn: boolean
 
-  constructor(engine: MasterServices, tables: CompactTables, isOn: boolean) {
+  constructor(engine: MasterServices, tables: CompactTables, isOn: boolean, hashSeed?: number) {
+    this.names = new CompactTable(hashSeed)
     this.#engine = engine
     this.isOn = isOn
     this.masterCopies = new CompactMasterCopies(this.names, () => engine.view.self)
@@ -107,21 +101,20 @@ export class CompactLocks {
 
   /** Executes a plain call, and returns its completion; `undefined` if the call must take the slow path. */
   call(session: number, call: LockCall): EngineEvent | undefined {
-    if (call.kind === 'request' && isPlainRequest(call)) return this.#request(session, call)
-    const locks = this.#holder.of(session)
-    const compact = locks?.get(call.lock)
-    if (compact !== undefined && isPlainUnlock(call) && this.free(session, call.lock)) {
-      this.idle.retireIfSurplus(compact)
+    if (call.kind === 'request' && isPlainRequest(call)) {
+      const taken = this.take(session, call)
+      return taken && grantOf(call.call, taken)
+    }
+    const freed = isPlainUnlock(call) ? this.free(session, call.lock) : undefined
+    if (freed !== undefined) {
+      this.idle.retireIfSurplus(freed)
       return { kind: 'completion', call: call.call, lock: call.lock, outcome: 'unlocked' }
     }
+    const locks = this.#holder.of(session)
+    const compact = locks?.get(call.lock)
     if (compact !== undefined) this.expand(compact)
     else if (locks !== undefined && 'resource' in call) this.#expandFor(locks, call)
     return undefined
-  }
-
-  #request(session: number, call: PlainRequest): EngineEvent | undefined {
-    const compact = this.take(session, call)
-    return compact && grantOf(call.call, compact)
   }
 
   /** Expands the compact lock that a call conflicts with, or that is to be its parent. */
@@ -170,13 +163,13 @@ export class CompactLocks {
     if (canWrite(mode)) this.#engine.onTokenIssued(this.names.issueToken(view, compact)) // L3
   }
 
-  /** Frees a compact lock without any message. Returns false when the session has no such lock that this node masters. */
-  free(session: number, lock: number): boolean {
+  /** Frees a compact lock without any message. Returns nothing when the session has no such lock that this node masters. */
+  free(session: number, lock: number): CompactLock | undefined {
     const compact =
       this.#holder.remove(session, lock, unmastered | mark.rebuilt) ??
       this.#removeRebuilt(session, lock)
     if (compact !== undefined) this.#markIdle(compact)
-    return compact !== undefined
+    return compact
   }
 
   /** A handover may yet name a reported lock as a writer. If the lock were gone, its value would count as lost. */
@@ -253,7 +246,7 @@ export class CompactLocks {
     if (masters.placeholders.has(key)) return undefined
     const root = masters.trees.get(key)
     const full = root && !masters.passes.has(root) ? masters.trees.compact(key) : undefined
-    const counter = full?.counter ?? (root ? undefined : directory.counterOfNew(key))
+    const counter = full?.counter ?? (root ? undefined : directory.counterOfNew(key, resource))
     if (counter === undefined) return undefined
     directory.forget(key)
     // The uses of a compact lock are not counted, so the counts of other nodes would mislead.
@@ -371,14 +364,9 @@ export class CompactLocks {
 }
 
 function grantOf(call: number, compact: CompactLock): EngineEvent {
-  const granted: Draft<EngineEvent> = {
-    kind: 'completion',
-    call,
-    lock: compact.lock,
-    outcome: 'granted',
-    mode: modeOf(compact),
-  }
-  const token = tokenOfCompact(compact)
-  if (token !== undefined) granted.token = token
-  return granted
+  const { lock, common, counter } = compact
+  const mode = modeOf(compact)
+  if (!canWrite(mode)) return { kind: 'completion', call, lock, outcome: 'granted', mode }
+  const token = tokenOf(common.era, counter)
+  return { kind: 'completion', call, lock, outcome: 'granted', mode, token }
 }

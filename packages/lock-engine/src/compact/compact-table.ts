@@ -2,28 +2,44 @@ import type { Epoch } from '@holdfast/primitives'
 import { ShardedMap } from '@holdfast/primitives/internal'
 import { type CompactLock, counterOf, type SharedFields } from '../model/compact-lock.ts'
 import { eraOf } from '../model/fencing-tokens.ts'
+import { hashOfName } from '../model/resource-key.ts'
 import type { EngineView } from '../model/view.ts'
 
 /** Bounds the cache of shared objects. Otherwise lockspaces that are used once would leak memory. */
 const COMMONS_MAX = 4_096
 
+/** Larger numbers would be objects on the heap. */
+const HASH_SHIFT = 2
+
+type Names = ShardedMap<number | string, CompactLock>
+
 /** All compact locks of one node, by resource name. Each session also indexes its own. */
 export class CompactTable {
-  /** By lockspace and name. So a lookup does not have to build a key. */
-  readonly #spaces = new Map<string, ShardedMap<string, CompactLock>>()
-  #size = 0
+  /** Only the table changes it. */
+  size = 0
+  /**
+   * By lockspace, and then by the hash of the name, because V8 would internalize each new name that it looks up.
+   * If another name has that hash, the name itself is the key.
+   */
+  readonly #spaces = new Map<string, Names>()
+  /** How many names are their own key. */
+  #collisions = 0
+  readonly #seed: number
   /** The newest takeover by which this node has mastered one of these names. */
   newestTakeover: Epoch = 0
   readonly #commons = new Map<string, SharedFields>()
   /** The most recently used shared object, which most names need again. */
   #common: SharedFields | undefined
 
-  get size(): number {
-    return this.#size
+  constructor(seed = 0) {
+    this.#seed = seed
   }
 
   get(space: string, name: string): CompactLock | undefined {
-    return this.#spaces.get(space)?.get(name)
+    const names = this.#spaces.get(space)
+    const found = names?.get(hashOfName(name, this.#seed) >>> HASH_SHIFT)
+    if (found?.name === name) return found
+    return this.#collisions === 0 ? undefined : names?.get(name)
   }
 
   /** Adds a name, or replaces its present object. */
@@ -34,17 +50,30 @@ export class CompactTable {
       names = new ShardedMap()
       this.#spaces.set(space, names)
     }
-    this.#size -= names.size
-    names.set(compact.name, compact)
-    this.#size += names.size
+    const key = this.#keyIn(names, compact.name)
+    const { size } = names
+    names.set(key, compact)
+    this.size += names.size - size
+    if (typeof key === 'string') this.#collisions += names.size - size
     this.newestTakeover = Math.max(this.newestTakeover, takenOver)
   }
 
   remove({ name, common: { space } }: CompactLock): void {
     const names = this.#spaces.get(space)
-    if (names?.delete(name) !== true) return
-    this.#size -= 1
+    if (names === undefined) return
+    const key = this.#keyIn(names, name)
+    if (!names.delete(key)) return
+    this.size -= 1
+    if (typeof key === 'string') this.#collisions -= 1
     if (names.size === 0) this.#spaces.delete(space)
+  }
+
+  /** The key that the name has, or would get. It keeps its key when the other name of that hash is gone. */
+  #keyIn(names: Names, name: string): number | string {
+    const hash = hashOfName(name, this.#seed) >>> HASH_SHIFT
+    const found = names.get(hash)
+    if (found !== undefined) return found.name === name ? hash : name
+    return this.#collisions > 0 && names.has(name) ? name : hash
   }
 
   /** Gives the lock the next token of its name. Returns the counter of the token. */

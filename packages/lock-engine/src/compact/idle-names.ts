@@ -85,13 +85,12 @@ export class IdleNames {
    * lookup.
    */
   #retire(compact: CompactLock): void {
-    const key = keyOfCompact(compact)
     const counter = counterOf(this.#engine.view, compact)
-    const directory = this.#engine.directoryOf(key)
+    const directory = this.#engine.directoryOf({ space: compact.common.space, name: compact.name })
     this.#own.names.remove(compact)
     // A reclaim may come before the directory node has the message, so this node keeps the counter, too (E3).
     this.#tables.directory.noteCounter(counter)
     if (directory !== this.#engine.view.self)
-      this.#engine.send(directory, { kind: 'retire', key, counter })
+      this.#engine.send(directory, { kind: 'retire', key: keyOfCompact(compact), counter })
   }
 }

@@ -105,6 +105,8 @@ export interface LockEngineOptions {
    * to verify that it affects only speed and memory.
    */
   readonly loneLocks?: boolean
+  /** A random 32-bit number, so that no client can choose names that slow down the table of names. Default 0. */
+  readonly hashSeed?: number | undefined
 }
 
 /** Creates the lock tables for one incarnation of a node. They start empty, and act only after `install`. */
@@ -247,7 +249,9 @@ class Engine implements LockEngine {
 
   freeNow(session: number, lock: number, now: Instant): boolean {
     this.#tables.now = now
-    return !this.#sessions.isLeaving(session) && this.#tables.compact.free(session, lock)
+    return (
+      !this.#sessions.isLeaving(session) && this.#tables.compact.free(session, lock) !== undefined
+    )
   }
 
   // --- the tables, as recovery drives them ----------------------------------------------------------

@@ -18,7 +18,7 @@ import type { EngineLimits } from '../model/limits.ts'
 import { internalSession } from '../model/lock-id.ts'
 import type { EngineEvent, SpaceAttributes, ValueBlock } from '../model/messages.ts'
 import { type Candidate, candidatesOf, directoryNode } from '../model/rendezvous.ts'
-import { type ResourceKey, spaceOf } from '../model/resource-key.ts'
+import { type ResourceKey, type Root, spaceOf } from '../model/resource-key.ts'
 import { defaultAttributes } from '../model/space-attributes.ts'
 import type { EngineView } from '../model/view.ts'
 import type { DeadlockMessage } from '../protocol/deadlock-messages.ts'
@@ -57,6 +57,7 @@ interface TableOptions {
   readonly search?: Partial<SearchLimits>
   readonly mastery?: Partial<MasteryTuning>
   readonly loneLocks?: boolean
+  readonly hashSeed?: number | undefined
 }
 
 /** The state of takeovers. Some of that state outlasts `open`, until a later view or message ends it. */
@@ -102,7 +103,7 @@ export class Tables implements MasterServices, LockTables {
   /** Events for the engine's own session. Its locks keep lockspaces open. */
   readonly #internalEvents = new Fifo<EngineEvent>()
 
-  constructor(limits: EngineLimits, { search, mastery, loneLocks = true }: TableOptions) {
+  constructor(limits: EngineLimits, { search, mastery, loneLocks = true, hashSeed }: TableOptions) {
     this.limits = limits
     this.capacity = new Capacity(limits.locksMax, limits.locksInMemory)
     this.activity = new Activity(mastery)
@@ -114,7 +115,7 @@ export class Tables implements MasterServices, LockTables {
       (key) => this.masters.masteryOf(key),
       (lock) => this.queries.onAnswered(lock),
     )
-    this.compact = new CompactLocks(this, this, loneLocks)
+    this.compact = new CompactLocks(this, this, loneLocks, hashSeed)
     this.takeover = {
       current: new CurrentTakeovers(),
       master: new MasterTakeover(this, this.masters),
@@ -152,8 +153,8 @@ export class Tables implements MasterServices, LockTables {
 
   // --- the view -----------------------------------------------------------------------------------------
 
-  directoryOf(key: ResourceKey): NodeId {
-    return directoryNode(key, this.#candidates)
+  directoryOf(root: Root): NodeId {
+    return directoryNode(root, this.#candidates)
   }
 
   isCandidate(node: NodeId): boolean {
@@ -288,7 +289,8 @@ export class Tables implements MasterServices, LockTables {
   #onOwn(message: EngineMessage): void {
     const { self, epoch } = this.view
     if (isOf<DeadlockMessage>(message, 'deadlock-')) this.search.onMessage(self, message, this.now)
-    else if (isOf<QueryMessage>(message, 'query-', 'purge-')) this.queries.onMessage(self, message)
+    else if (isOf<QueryMessage>(message, 'query-') || isOf<QueryMessage>(message, 'purge-'))
+      this.queries.onMessage(self, message)
     else if (isOf<RouteMessage>(message, 'reclaim')) this.reclaims.onMessage(self, epoch, message)
     else dispatch(this, { from: self, epoch, message })
   }
@@ -302,7 +304,7 @@ export class Tables implements MasterServices, LockTables {
 
 function isOf<Message extends EngineMessage>(
   message: EngineMessage,
-  ...families: readonly string[]
+  family: string,
 ): message is Message {
-  return families.some((family) => message.kind.startsWith(family))
+  return message.kind.startsWith(family)
 }

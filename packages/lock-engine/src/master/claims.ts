@@ -53,8 +53,12 @@ export class Claims<Item extends Claimant> {
    * whole-resource mode in this index, which is excluded.
    */
   conflict(item: Item, mode: LockMode, range: LockRange | undefined, own?: LockMode): boolean {
-    for (const other of conflictsWith(mode)) {
-      if (this.includes(item, other, range, own)) return true
+    const modes = conflictsWith(mode)
+    for (let rank = 0; rank < lockModes.length; rank += 1) {
+      const other = lockModes[rank] as LockMode
+      const mayBeClaimed = (this.#whole?.[rank] ?? 0) > 0 || this.#parts?.[rank] !== undefined
+      if (mayBeClaimed && modes.includes(other) && this.includes(item, other, range, own))
+        return true
     }
     return false
   }

@@ -41,7 +41,7 @@ export function partsOf(token: bigint): { readonly era: number; readonly counter
 
 /** False when the next grant would need a token beyond the last one. */
 export function hasTokenLeft(view: EngineView, counter: number): boolean {
-  return counter < counterMax && erasAfter(view) >= 0
+  return counter < counterMax && eraOf(view) <= eraMax
 }
 
 /** How many views may follow until there are no tokens left; below 0 there are none. */

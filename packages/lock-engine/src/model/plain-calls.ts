@@ -29,7 +29,7 @@ export function isPlainRequest(call: PlainRequest): boolean {
     typeof resource?.space === 'string' &&
     typeof resource.name === 'string' &&
     isPlainTimeout(timeoutMs) &&
-    isPlainLabel(label)
+    (label === undefined || isPlainLabel(label))
   )
 }
 

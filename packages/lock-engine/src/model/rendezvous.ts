@@ -1,6 +1,6 @@
 /** Chooses the directory node of each name, from the view alone. */
 import { fnv1a, type NodeId } from '@holdfast/primitives'
-import type { ResourceKey } from './resource-key.ts'
+import { hashOfRoot, type Root } from './resource-key.ts'
 import type { EngineMember, EngineView } from './view.ts'
 
 /** A node that may have a share of the directory. Its weight says how large that share is. */
@@ -30,8 +30,8 @@ export function candidatesOf(view: Pick<EngineView, 'members'>): readonly Candid
  * weight, and when a candidate joins or leaves only its own names move. Integer arithmetic ensures that every
  * node computes the same result.
  */
-export function directoryNode(key: ResourceKey, candidates: readonly Candidate[]): NodeId {
-  const hash = fnv1a(key)
+export function directoryNode(root: Root, candidates: readonly Candidate[]): NodeId {
+  const hash = typeof root === 'string' ? fnv1a(root) : hashOfRoot(root)
   let best = candidates[0]?.id ?? 0
   let highest = -1
   for (const { id, weight } of candidates) {

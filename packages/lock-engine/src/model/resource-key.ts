@@ -7,9 +7,14 @@ import { levelsMax, nameBytesMax, pathBytesMax } from './limits.ts'
 import type { ResourceName } from './messages.ts'
 
 export type ResourceKey = string
+/** A resource without a parent, in whichever form is at hand. */
+export type Root = ResourceKey | ResourceName
 
 /** The most characters of a key: the names of a path, and one character before each. */
 export const keyLengthMax: number = pathBytesMax + levelsMax + 1
+
+/** Finds a character that is no byte. V8 reads no string of bytes for it. */
+const WIDE = /[\u0100-\uffff]/
 
 /** The key of a resource without a parent. */
 export function keyOf({ space, name }: ResourceName): ResourceKey {
@@ -27,6 +32,19 @@ export function keyOfPath({ space, path = [], name }: ResourceName): ResourceKey
 
 function encoded(name: string): string {
   return String.fromCharCode(name.length) + name
+}
+
+/** `fnv1a(keyOf(resource))`. V8 would have to copy the parts of that key before it could read it. */
+export function hashOfRoot({ space, name }: ResourceName): number {
+  return hashOfName(name, hashOfName(space, 0x811c9dc5)) >>> 0
+}
+
+/** Continues an FNV-1a hash with one name of a key. */
+export function hashOfName(name: string, before: number): number {
+  let hash = Math.imul(before ^ name.length, 0x01000193)
+  for (let at = 0; at < name.length; at += 1)
+    hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193)
+  return hash
 }
 
 export function nameOf(key: ResourceKey): ResourceName {
@@ -75,7 +93,7 @@ function namesIn(key: ResourceKey): string[] {
 /** True for the keys that `keyOf` and `keyBelow` make. Only the engine's own lockspace has an empty name. */
 export function isKey(value: unknown): value is ResourceKey {
   if (typeof value !== 'string' || value.length > keyLengthMax) return false
-  if (!isByteText(value)) return false
+  if (WIDE.test(value)) return false
   let names = 0
   let at = 0
   for (; at < value.length; names += 1) {
@@ -117,13 +135,8 @@ function bytesError(what: string, name: string): string | undefined {
   if (name.length > nameBytesMax) {
     return `a ${what} has at most ${nameBytesMax} bytes, this one ${name.length}`
   }
-  if (!isByteText(name)) return `a ${what} is bytes, one character U+0000 to U+00FF each`
+  if (WIDE.test(name)) return `a ${what} is bytes, one character U+0000 to U+00FF each`
   return undefined
-}
-
-function isByteText(text: string): boolean {
-  for (let at = 0; at < text.length; at += 1) if (text.charCodeAt(at) > 0xff) return false
-  return true
 }
 
 /**

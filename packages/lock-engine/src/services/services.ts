@@ -3,7 +3,7 @@
 import type { Epoch, Instant, NodeId } from '@holdfast/primitives'
 import type { EngineLimits } from '../model/limits.ts'
 import type { EngineEvent, SpaceAttributes } from '../model/messages.ts'
-import type { ResourceKey } from '../model/resource-key.ts'
+import type { ResourceKey, Root } from '../model/resource-key.ts'
 import type { EngineView } from '../model/view.ts'
 import type { DeadlockMessage } from '../protocol/deadlock-messages.ts'
 import type { LockMessage } from '../protocol/lock-messages.ts'
@@ -60,7 +60,7 @@ export interface ClusterView {
    * in flight.
    */
   readonly isOpen: boolean
-  directoryOf(root: ResourceKey): NodeId
+  directoryOf(root: Root): NodeId
   /** True when the node may become a master and has a share of the directory. That needs weight, too. */
   isCandidate(node: NodeId): boolean
   /** True when a newer view was installed before the view of that takeover was active. */

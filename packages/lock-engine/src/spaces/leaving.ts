@@ -88,7 +88,7 @@ function* discard(tables: SessionTables, session: number, numbers: readonly numb
   for (const lock of numbers) {
     // The locks of a session that has migrated belong to its new node.
     if (holders.getsEvents(session)) {
-      const isFreed = compact.free(session, lock)
+      const isFreed = compact.free(session, lock) !== undefined
       compact.expandOne(session, lock)
       const held = holders.registry.lockOf(session, lock)
       // The session gets `lost` before the completion of a pending call.

@@ -116,13 +116,13 @@ export class LockLayer {
   /** True after a message with rows. A turn takes only one, or heartbeats and views would queue up behind them. */
   #awaitsTick = false
 
-  constructor(node: LockLayerContext, limits: Partial<EngineLimits>) {
+  constructor(node: LockLayerContext, limits: Partial<EngineLimits>, hashSeed?: number) {
     this.#node = node
     this.#batchSize = limits.portion ?? defaultLimits.portion
     const { locksMax = 0, locksInMemory = defaultLimits.locksMax } = limits
     const answersMax = ANSWERS_PER_LOCK * Math.max(locksMax, locksInMemory)
     this.links = new PeerLinks(Math.ceil(LINK_LIMITS.outboxMax + answersMax))
-    this.engine = createLockEngine({ limits })
+    this.engine = createLockEngine({ limits, hashSeed })
     this.recovery = createRecovery(this.engine)
     this.reservations = new Reservations({
       ...node,
@@ -132,12 +132,8 @@ export class LockLayer {
     })
   }
 
-  get #isInStep(): boolean {
-    return this.recovery.isBusy() || this.#views.length > 0
-  }
-
   get #takesMessages(): boolean {
-    return this.#node.isActing() && !this.#isInStep // N1, R6
+    return this.#node.isActing() && !this.recovery.isBusy() && this.#views.length === 0 // N1, R6
   }
 
   /** When the engine may get its next tick. */
@@ -212,12 +208,13 @@ export class LockLayer {
   deadline(now: Instant): Instant | undefined {
     const { routes } = this.#node
     const hasWork = this.#budgetLeft <= 0 || this.#awaitsTick || routes.hasWork
-    if (hasWork && this.#takesMessages) return now
+    const takesMessages = this.#takesMessages
+    if (hasWork && takesMessages) return now
     return earliestOf(
       routes.barrier.deadline(now),
-      this.#takesMessages ? routes.limit.deadline() : undefined,
+      takesMessages ? routes.limit.deadline() : undefined,
       this.#engineDeadline(),
-      this.#takesMessages ? this.#reservationsDeadline(now) : undefined,
+      takesMessages ? this.#reservationsDeadline(now) : undefined,
       this.#backsLocks ? this.#node.persistentLocks().deadline(now) : undefined,
       this.#recoveryDeadline(),
       this.links.deadline(),

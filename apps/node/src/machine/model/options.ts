@@ -70,6 +70,8 @@ export interface NodeMachineOptions {
    * over.
    */
   readonly idOf?: (secret: string) => string
+  /** As the option of the lock engine. */
+  readonly hashSeed?: number
   readonly engineLimits?: Partial<EngineLimits>
 }
 

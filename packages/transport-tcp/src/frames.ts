@@ -5,7 +5,8 @@ const HEAD_BYTES = 4
 /** The bytes to write for a frame. */
 export function framed(frame: Uint8Array): Buffer {
   const bytes = Buffer.allocUnsafe(HEAD_BYTES + frame.length)
-  bytes.writeUInt32BE(frame.length)
+  // `writeUInt32BE` would check its arguments, which costs more than the copy.
+  for (let at = 0; at < HEAD_BYTES; at += 1) bytes[at] = frame.length >>> (24 - 8 * at)
   bytes.set(frame, HEAD_BYTES)
   return bytes
 }
@@ -42,8 +43,10 @@ export class FrameReader {
   }
 
   #head(bytes: Uint8Array, at: number, consumer: FrameConsumer): number {
-    this.#length = this.#length * 256 + (bytes[at] as number)
-    this.#headBytes += 1
+    const end = Math.min(bytes.length, at + HEAD_BYTES - this.#headBytes)
+    for (let next = at; next < end; next += 1)
+      this.#length = this.#length * 256 + (bytes[next] as number)
+    this.#headBytes += end - at
     if (
       this.#headBytes === HEAD_BYTES &&
       (this.#length === 0 || this.#length > consumer.frameBytesMax)
@@ -51,7 +54,7 @@ export class FrameReader {
       this.consumer = undefined
       consumer.onBadLength(this.#length)
     }
-    return at + 1
+    return end
   }
 
   #body(bytes: Uint8Array, at: number, consumer: FrameConsumer): number {

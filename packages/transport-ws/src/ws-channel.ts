@@ -26,9 +26,12 @@ export interface WebSocketChannelOptions {
 const GOING_AWAY = 1000
 const UNSUPPORTED_DATA = 1003
 const POLICY_VIOLATION = 1008
-/** The first byte of an unfragmented binary message, and the longest payload whose length fits the second (RFC 6455, 5.2). */
+/** The first byte of an unfragmented binary message (RFC 6455, 5.2). */
 const FINAL_BINARY = 0x82
-const SHORT_BYTES_MAX = 125
+/** The second byte is the length, or this value before a length of two bytes. */
+const TWO_BYTE_LENGTH = 126
+/** A longer message is not worth a copy. */
+const SHORT_BYTES_MAX = 2_048
 
 /** Makes a channel from a WebSocket whose handshake has ended. */
 export function createWebSocketChannel(options: WebSocketChannelOptions): Channel {
@@ -105,10 +108,13 @@ export function createWebSocketChannel(options: WebSocketChannelOptions): Channe
  * in each grant and pong. Messages keep their order, because it queues only blobs and compressed ones.
  */
 function shortMessage(frame: Uint8Array): Buffer {
-  const bytes = Buffer.allocUnsafe(2 + frame.length)
+  const { length } = frame
+  const head = length < TWO_BYTE_LENGTH ? 2 : 4
+  const bytes = Buffer.allocUnsafe(head + length)
   bytes[0] = FINAL_BINARY
-  bytes[1] = frame.length
-  bytes.set(frame, 2)
+  bytes[1] = Math.min(length, TWO_BYTE_LENGTH)
+  if (head === 4) bytes.writeUInt16BE(length, 2)
+  bytes.set(frame, head)
   return bytes
 }
 

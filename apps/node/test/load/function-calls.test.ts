@@ -13,7 +13,7 @@ import { directoryNode, keyOf } from '@holdfast/lock-engine/internal'
 import { expect, onTestFinished, test } from 'vitest'
 import { folderOfTest } from '../support/folder.ts'
 
-const CALLS_MAX = 500
+const CALLS_MAX = 450
 /** The nodes see 2,000 pairs a second, for one interval of heartbeats. */
 const PAIR_MS = 0.5
 const PAIRS = 1_000

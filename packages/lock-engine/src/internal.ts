@@ -59,7 +59,15 @@ export {
   isHandOverParams,
   reservationPrefix,
 } from './model/reservation.ts'
-export { hasInName, isKey, keyLengthMax, keyOf, keyOfPath, showKey } from './model/resource-key.ts'
+export {
+  hashOfRoot,
+  hasInName,
+  isKey,
+  keyLengthMax,
+  keyOf,
+  keyOfPath,
+  showKey,
+} from './model/resource-key.ts'
 export type { LedgerEntry, LedgerPlace } from './model/route.ts'
 export type { SpaceAttributes } from './model/space-attributes.ts'
 export { type TaskWait, taskLimits } from './model/task-wait.ts'

@@ -2,17 +2,15 @@ const COMPACT_AT = 256
 
 /** A queue that can also be read in the middle. Every operation takes constant time on average. */
 export class Fifo<Item> {
+  /** The number of items. Only the queue changes it. */
+  length = 0
   #items: (Item | undefined)[] = []
   #head = 0
-
-  /** The number of items. */
-  get length(): number {
-    return this.#items.length - this.#head
-  }
 
   /** Adds an item behind all others. */
   push(item: Item): void {
     this.#items.push(item)
+    this.length += 1
   }
 
   /** The oldest item. */
@@ -22,7 +20,7 @@ export class Fifo<Item> {
 
   /** Removes and returns the oldest item. */
   take(): Item | undefined {
-    if (this.#head === this.#items.length) return undefined
+    if (this.length === 0) return undefined
     const { first } = this
     this.drop(1)
     return first
@@ -40,6 +38,7 @@ export class Fifo<Item> {
     // The array must not keep removed items in memory.
     for (let index = this.#head; index < head; index += 1) items[index] = undefined
     this.#head = head
+    this.length -= count
     if (head < COMPACT_AT || head * 2 < items.length) return
     this.#items = items.slice(head)
     this.#head = 0

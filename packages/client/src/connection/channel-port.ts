@@ -42,15 +42,14 @@ export function createChannelPort(channel: FrameChannel, frameBytesMax: number):
   const fail = (reason: string): void => {
     if (closed) return
     closed = true
+    calls.close()
     channel.close(reason)
     events?.onClose(reason)
   }
   const calls = new CallQueue(channel, wire, fail)
 
   return {
-    send(call) {
-      if (!closed) calls.add(call)
-    },
+    send: calls.add,
     receive(given) {
       events = given
       channel.receive({
@@ -65,7 +64,7 @@ export function createChannelPort(channel: FrameChannel, frameBytesMax: number):
         onClose(reason) {
           if (closed) return
           closed = true
-          calls.drop()
+          calls.close()
           given.onClose(reason)
         },
       })
@@ -74,6 +73,7 @@ export function createChannelPort(channel: FrameChannel, frameBytesMax: number):
       if (!closed) calls.writeAll()
       if (closed) return
       closed = true
+      calls.close()
       channel.close(reason)
     },
   }
@@ -91,7 +91,7 @@ class CallQueue {
   #batchSize = FIRST_BATCH_SIZE
   #busyTurns = 0
   #isFull = false
-  #isRefused = false
+  #isClosed = false
 
   constructor(channel: FrameChannel, wire: WireOptions, fail: (reason: string) => void) {
     this.#channel = channel
@@ -99,7 +99,8 @@ class CallQueue {
     this.#fail = fail
   }
 
-  add(call: SessionCall): void {
+  readonly add = (call: SessionCall): void => {
+    if (this.#isClosed) return
     if (this.#isFull && call.kind === 'ping') {
       this.#write([call])
       return
@@ -125,10 +126,12 @@ class CallQueue {
   /** Writes the calls even when the channel is full, because no later chance comes. */
   writeAll(): void {
     this.#write(this.#waiting)
-    this.drop()
+    this.#waiting = []
   }
 
-  drop(): void {
+  /** Drops the calls that wait, and all later ones. */
+  close(): void {
+    this.#isClosed = true
     this.#waiting = []
   }
 
@@ -149,13 +152,12 @@ class CallQueue {
   }
 
   #write(calls: readonly SessionCall[]): void {
-    if (this.#isRefused) return
+    if (this.#isClosed) return
     for (const frame of this.#writer.encode(calls)) {
       const result = this.#channel.send(frame)
       if (result === 'full') this.#isFull = true
       if (result !== 'refused') continue
-      this.#isRefused = true
-      this.drop()
+      this.close()
       // A channel that is not full refuses only because it has closed, and will report that soon. That close
       // is not client-initiated.
       if (this.#isFull) this.#fail('the connection takes nothing more')

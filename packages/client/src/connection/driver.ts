@@ -40,6 +40,12 @@ export interface DriverOptions {
   readonly dialLink?: DialLink | undefined
 }
 
+interface DrivenMachine<Input, Output>
+  extends Machine<Input | ConnectionInput, Output | ConnectionOutput> {
+  /** What `drain` would return. */
+  readonly outputs: readonly unknown[]
+}
+
 /** The number of a session's first connection. */
 export const FIRST = 1
 
@@ -49,7 +55,7 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
   protected jumps: number
   /** The total length of those jumps. */
   #lostMs: Millis
-  readonly #machine: Machine<Input | ConnectionInput, Output | ConnectionOutput>
+  readonly #machine: DrivenMachine<Input, Output>
   readonly #dial: DialNext | undefined
   readonly #dialLink: DialLink | undefined
   readonly #ports = new Map<number, SessionPort>()
@@ -60,7 +66,7 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
   isExecuting = false
 
   constructor(
-    machine: Machine<Input | ConnectionInput, Output | ConnectionOutput>,
+    machine: DrivenMachine<Input, Output>,
     { port, clock, dial, dialLink }: DriverOptions,
   ) {
     this.#machine = machine
@@ -118,8 +124,8 @@ export abstract class Driver<Input, Output extends { readonly kind: string }> {
   executeAll(keepsDeadline = false): void {
     if (this.isExecuting) return
     this.isExecuting = true
-    for (let outputs = this.#machine.drain(); outputs.length > 0; outputs = this.#machine.drain())
-      this.#carryOut(outputs as readonly ConnectionOutput[])
+    while (this.#machine.outputs.length > 0)
+      this.#carryOut(this.#machine.drain() as readonly ConnectionOutput[])
     this.isExecuting = false
     // Between two connections nothing else keeps the process alive.
     if (!keepsDeadline) this.#alarm.set(this.#machine.deadline(), this.#ports.size === 0)

@@ -227,21 +227,19 @@ export class GrantedLock implements Lock {
 
   #unlock(options: UnlockOptions | undefined, ending: PromiseWithResolvers<void>): void {
     const { handle } = this
-    const end = (error: Error | undefined): void =>
-      error === undefined ? ending.resolve() : ending.reject(error)
+    const { home, number: lock } = handle
+    const settle = (end?: CompletionEvent): void => {
+      const error = end ? this.#onUnlockEnded(end, options) : this.#errorOfGone(options)
+      if (error === undefined) ending.resolve()
+      else ending.reject(error)
+    }
     if (handle.isGone) {
       handle.endUse()
-      end(handle.lostError() ?? this.#errorIfUnwritten(options))
+      settle()
       return
     }
-    const call = {
-      kind: 'unlock',
-      call: handle.home.machine.nextNumber(),
-      lock: handle.number,
-    } as const
-    handle.call(options === undefined ? call : withOwnValue(withOptions(call, options)), {
-      settle: (completion) => end(this.#onUnlockEnded(completion, options)),
-    })
+    const call = { kind: 'unlock', call: home.machine.nextNumber(), lock } as const
+    handle.call(options === undefined ? call : withOwnValue(withOptions(call, options)), { settle })
   }
 
   /** Returns the error of the unlock, if there is one. */
@@ -249,7 +247,7 @@ export class GrantedLock implements Lock {
     const { handle } = this
     if (end.outcome === 'unlocked' || end.outcome === 'unknown') this.#unlocking = RESOLVED
     // During the call the lock was lost, or unlocked together with one above it.
-    else if (handle.isGone) return this.#lostDuring(options) ?? this.#errorIfUnwritten(options)
+    else if (handle.isGone) return this.#lostDuring(options) ?? this.#errorOfGone(options)
     // The node refused the call and changed nothing. The program still has the lock, and may try again.
     else this.#unlocking = undefined
     if (end.outcome === 'unlocked') return undefined
@@ -262,10 +260,11 @@ export class GrantedLock implements Lock {
     return lost === undefined || value === undefined ? lost : duringWrite(lost)
   }
 
-  /** The lock is gone already. That is an error only if there was a value to write. */
-  #errorIfUnwritten({ value, invalidate = false }: UnlockOptions = {}): Error | undefined {
+  /** The lock is gone already. Unless it was lost, that is an error only if there was a value to write. */
+  #errorOfGone({ value, invalidate = false }: UnlockOptions = {}): Error | undefined {
     const writesNothing = value === undefined && !invalidate
-    return writesNothing ? undefined : new LockUnlockedError(this.handle.subject())
+    const lost = this.handle.lostError()
+    return lost ?? (writesNothing ? undefined : new LockUnlockedError(this.handle.subject()))
   }
 
   release(): void {

@@ -58,12 +58,12 @@ interface Defaults {
  */
 export function newLock(
   context: LockspaceContext,
-  session: Session,
   resource: ResourceName,
   { mode = 'EX', parent: above }: AcquireOptions,
 ): LockRecord {
   const parent = above === undefined ? undefined : parentOf(context, above)
   if (parent !== undefined) return parent.newChild(resource.name, mode)
+  const session = context.manager.last()
   // A kept lock that no caller uses must not block this request.
   context.manager.kept.find(resource)?.unlockIdle()
   return new LockRecord(session, resource, mode)
@@ -191,22 +191,19 @@ class Acquisition extends WaitingCall<Lock> implements Settler {
     this.#context = context
     this.#kind = kind
     this.#name = nameOf(name)
-    this.#options = copyOf(options)
+    // The program may change its options while the call waits.
+    const { range } = options
+    this.#options = range === undefined ? { ...options } : { ...options, range: rangeOf(range) }
   }
 
   start(redemption?: Redemption): Promise<Lock> {
     const outcome = this.wait(!this.#options.parent && !redemption)
     const { drain, tasks } = this.manager
     if (tasks.usesContext) tasks.noteCaller(this.resolve)
-    if (drain.hasBegun && !tasks.isAtWork(this.#caller))
-      this.onDrain(this.#send.bind(this, redemption, outcome))
-    else this.#send(redemption, outcome)
+    const send = redemption ? () => this.#redeem(redemption, outcome) : this.#submit
+    if (drain.hasBegun && !tasks.isAtWork(this.#caller)) this.onDrain(send.bind(this))
+    else send.call(this)
     return outcome
-  }
-
-  #send(redemption: Redemption | undefined, outcome: Promise<Lock>): void {
-    if (redemption === undefined) this.#submit()
-    else this.#redeem(redemption, outcome)
   }
 
   /** Fails the call, unless running work needs it. The delay lets the caller reach its `await`. */
@@ -260,7 +257,8 @@ class Acquisition extends WaitingCall<Lock> implements Settler {
   #submit(): void {
     if (!this.resolve) return
     try {
-      const parent = this.#parent
+      const { parent: above } = this.#options
+      const parent = above === undefined ? undefined : parentOf(this.#context, above)
       // A lost parent takes the locks below it with it, so no lock can be granted there.
       parent?.assertUsable()
       const unbound = this.#retries > 0 ? 'repeated' : 'new'
@@ -270,12 +268,6 @@ class Acquisition extends WaitingCall<Lock> implements Settler {
     } catch (error) {
       this.fail(error)
     }
-  }
-
-  /** Throws `TypeError` for a wrong parent. */
-  get #parent(): LockRecord | undefined {
-    const { parent } = this.#options
-    return parent === undefined ? undefined : parentOf(this.#context, parent)
   }
 
   /** While no node is up, the call waits until its timeout or abort. */
@@ -293,11 +285,10 @@ class Acquisition extends WaitingCall<Lock> implements Settler {
       context.assertOpen?.()
       const options = this.#optionsForNode()
       const resource = { space: context.space, name: this.#name }
-      const session = this.#parent?.home ?? this.manager.last()
-      const lock = newLock(context, session, resource, options)
+      const lock = newLock(context, resource, options)
       const call = firstCall(context, lock, options, DEFAULTS[this.#kind])
-      if (!(AT_HOME in options)) session.machine.failover.mayUseLink = call.call
-      this.manager.machine.scheduler.onAdmitted(call.call)
+      if (!(AT_HOME in options)) lock.home.machine.failover.mayUseLink = call.call
+      this.manager.machine.scheduler.admitted = call.call
       this.#kept = options.keep === true ? new KeptLock(context.manager.kept, lock) : undefined
       this.#lock = lock
       if (this.#caller) lock.caller = this.#caller
@@ -417,13 +408,6 @@ function blockedCallOf(lock: LockRecord, { label, range, anyOrder }: AcquireOpti
     session,
     own,
   }
-}
-
-/** The program may change its options while the call waits. */
-function copyOf(options: AcquireOptions): AcquireOptions {
-  const copy: Record<string, unknown> = { ...options }
-  if (options.range !== undefined) copy['range'] = rangeOf(options.range)
-  return copy
 }
 
 /**

@@ -239,9 +239,9 @@ export class NamedLockspace implements Lockspace {
     assertCallback('onCompletion', options.onCompletion)
     const notify = options.onBlocking !== undefined
     const resource = { space: context.space, name: nameOf(options.name) }
-    const lock = withCaller(newLock(context, context.manager.last(), resource, options))
+    const lock = withCaller(newLock(context, resource, options))
     const call = firstCall(context, lock, options, { kind, notify, alone: false })
-    if (context.manager.takeTurn('bound')) context.manager.machine.scheduler.onAdmitted(call.call)
+    if (context.manager.takeTurn('bound')) context.manager.machine.scheduler.admitted = call.call
     lock.enqueue(call, options)
     if (isTraced()) traceEnqueued(lock, options.mode)
     return lock

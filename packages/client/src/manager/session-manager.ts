@@ -199,7 +199,7 @@ export class SessionManager implements SessionHost {
 
   /** The present session, or else the newest one. In the latter case a new one is opened for later calls. */
   last(): Session {
-    this.#want()
+    if (this.machine.sessions.session === undefined) this.#want()
     const { session, observer, newest } = this.machine.sessions
     const last = session ?? observer ?? newest
     if (last === undefined) throw new SessionClosedError(this.machine.ended ?? NOT_YET)

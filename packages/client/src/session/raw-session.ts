@@ -123,13 +123,18 @@ class ToolSession extends SessionDriver implements RawSession {
     this.#early = undefined
     if (early.length > 0) {
       queueMicrotask(() => {
-        for (const output of early) this.handleOutput(output)
+        for (const output of early) this.#deliver(output)
       })
     }
     return call.call
   }
 
-  protected handleOutput(output: SessionOutput): void {
+  protected override execute(output: SessionOutput): void {
+    super.execute(output)
+    this.#deliver(output)
+  }
+
+  #deliver(output: SessionOutput): void {
     if (this.#early?.push(output)) return
     const event = eventOf(output)
     if (event !== undefined) this.#options.onEvent(event)

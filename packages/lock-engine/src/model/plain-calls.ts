@@ -2,7 +2,6 @@
  * Recognizes *plain* calls, which qualify for the fast path: a whole-resource request with an optional
  * timeout and label, and an unlock without options.
  */
-import { isUint } from '@holdfast/primitives/internal'
 import { labelLengthMax } from './limits.ts'
 import { lockModes } from './lock-mode.ts'
 import type { LockCall } from './messages.ts'
@@ -14,8 +13,6 @@ export type Plain = Pick<PlainRequest, 'lock' | 'resource' | 'mode' | 'notify' |
   readonly label?: string | undefined
 }
 type Unlock = Extract<LockCall, { readonly kind: 'unlock' }>
-
-const isNumber = isUint()
 
 export function isPlainRequest(call: PlainRequest): boolean {
   if (!hasOnlyPlainFields(call)) return false
@@ -78,7 +75,8 @@ export function isPlainUnlock(call: LockCall): call is Unlock {
 
 /** True for a plain request with good names, or a plain unlock. Such a call needs no further check. */
 export function isPlainCall(call: LockCall): boolean {
-  if (!isNumber(call.call) || !isNumber(call.lock)) return false
+  const isWhole = Number.isSafeInteger(call.call) && Number.isSafeInteger(call.lock)
+  if (!isWhole || call.call < 0 || call.lock < 0) return false
   if (call.kind !== 'request') return isPlainUnlock(call)
   const { resource } = call
   if (!isPlainRequest(call)) return false

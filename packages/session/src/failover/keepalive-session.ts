@@ -71,8 +71,8 @@ export class KeepaliveSession implements Machine<KeepaliveInput, KeepaliveOutput
   isTaken = false
   readonly #options: KeepaliveOptions
   readonly #failover: FailoverManager
-  readonly #outputs: KeepaliveOutput[] = []
-  readonly #put = (output: KeepaliveOutput): void => void this.#outputs.push(output)
+  readonly outputs: KeepaliveOutput[] = []
+  readonly #put = (output: KeepaliveOutput): void => void this.outputs.push(output)
   #pingedAt: Instant
   /** That of the last status query. A node of 0.5.0 names none, which counts as 0. */
   #epoch: number | undefined
@@ -237,7 +237,7 @@ export class KeepaliveSession implements Machine<KeepaliveInput, KeepaliveOutput
   }
 
   drain(): readonly KeepaliveOutput[] {
-    return this.#outputs.splice(0)
+    return this.outputs.splice(0)
   }
 
   deadline(): Instant | undefined {

@@ -1,6 +1,5 @@
 /** Matches answers to calls, and builds the completions of calls that end without the node. */
 
-import { callFault } from '../checks/check-call.ts'
 import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type {
   Answer,
@@ -12,22 +11,15 @@ import type {
 import { answerKinds } from '../contract/session-types.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
 import type { ClientLimits } from '../model/limits.ts'
-import { type LockCall, type PlainCall, refusalOf } from '../model/messages.ts'
+import { type PlainCall, refusalOf } from '../model/messages.ts'
 
 /** Why the node has closed the session. */
 export function toEnd({ reason, detail }: Event<'closed'>): SessionEnd {
   return detail === undefined ? { reason } : { reason, detail }
 }
 
-/**
- * Why the session refuses a call locally, given the number of pending calls. `undefined` if it can be sent.
- */
-export function whyRefused(
-  call: LockCall | PlainCall,
-  pending: number,
-  { pendingCallsMax }: ClientLimits,
-): string | undefined {
-  if (pending < pendingCallsMax || call.kind === 'unlock') return callFault(call)
+/** Why the session refuses a call beyond its limit. An unlock is exempt. */
+export function tooManyCalls({ pendingCallsMax }: ClientLimits): string {
   return `more than ${pendingCallsMax} calls wait in this session; let some of them end`
 }
 

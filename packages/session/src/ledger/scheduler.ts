@@ -29,7 +29,7 @@ const WAITING_MAX = 2_048
 export class Scheduler {
   readonly lanes: Lanes = new Lanes()
   /** The number of the request that the driver makes after its admission. Any other one still needs that. */
-  #admitted: number | undefined
+  admitted: number | undefined
   /** How many calls may still begin in this turn of the event loop. */
   #budget = Infinity
   #refillAt = 0
@@ -41,7 +41,8 @@ export class Scheduler {
   readonly #due = new Set<Tree>()
   /** The sender of the last conversion on each tree. The newer table replaces the older one from time to time. */
   #converted: readonly [Converted, Converted] = [new Map(), new Map()]
-  #convertedSince: Instant = 0
+  /** When the newer table was begun. Absent before the first conversion. */
+  #convertedSince: Instant | undefined
   #isShared = false
   #now: Instant = 0
 
@@ -75,11 +76,6 @@ export class Scheduler {
     return this.#budget <= this.#refillAt && this.#budget + weight > this.#refillAt
   }
 
-  /** The request with this number has had its turn, so `put` must not queue it for admission again. */
-  onAdmitted(call: number): void {
-    this.#admitted = call
-  }
-
   /** True when a call that would enter this lane has nothing to wait for. */
   mayBegin(lane: Lane, hasSession: boolean): boolean {
     const { lanes } = this
@@ -106,7 +102,7 @@ export class Scheduler {
     const root = open.lock && rootOf(open.lock)
     const tree = root && this.#trees.find(root, sender.isShared)
     if (call.kind === 'leave-space') this.#admitBuiltCalls(now)
-    const isNew = call.call !== this.#admitted && open.lock?.state === 'asked' && isFirstCall(call)
+    const isNew = call.call !== this.admitted && open.lock?.state === 'asked' && isFirstCall(call)
     const isNext = sender.arrivals.length === 0 && sender.sink.isOpen
     if (isNew && !this.mayBegin('bound', true)) this.#wait(sender, open, 'admission', now)
     else if (!isNext || tree?.waiters || !this.#trySend(sender, open, tree, now))
@@ -122,7 +118,7 @@ export class Scheduler {
     if (awaits === 'sink') sender.arrivals.push(waiter)
     if (open.lock === undefined) return
     const tree = this.#trees.find(rootOf(open.lock), true)
-    const isOlder = open.asked.call.call === this.#admitted && this.lanes.of.bound.size > 0
+    const isOlder = open.asked.call.call === this.admitted && this.lanes.of.bound.size > 0
     const younger = isOlder ? tree.waiters?.find((one) => one.awaits === 'admission') : undefined // U3
     if (tree.add(waiter, younger) >= WAITING_MAX) this.#crowded = tree
     if (younger) this.#advance(tree, now)
@@ -226,7 +222,8 @@ export class Scheduler {
     const { lock, asked } = open
     if (lock === undefined) return open.state === 'ended' || this.#trySendPlain(sender, open, now)
     const shared = sender.isShared ? tree : undefined
-    if (shared && this.#waitsForOthers(shared, sender, now)) return false
+    const mayWait = shared && (shared.unsettled > 0 || this.#convertedSince !== undefined)
+    if (mayWait && this.#waitsForOthers(shared, sender, now)) return false
     const turn = turnOf(asked.call as LockCall, lock, sender.sink.canFailOver)
     if (turn === 'later' || (sender.leaves.size > 0 && isBehindLeave(sender, open))) return false
     if (turn !== 'now') {
@@ -254,7 +251,7 @@ export class Scheduler {
 
   #waitsForOthers(tree: Tree, sender: Sender, now: Instant): boolean {
     if (tree.unsettled > 0) return isTaken(tree, sender) // U1
-    const { 0: newer, 1: older } = this.#converted
+    const [newer, older] = this.#converted
     if (newer.size + older.size === 0) return false
     const key = keyOf(tree.root)
     const converter = (newer.get(key) ?? older.get(key) ?? sender).current
@@ -270,7 +267,7 @@ export class Scheduler {
   }
 
   #noteConversion(root: ResourceName, sender: Sender): void {
-    if (this.#now - this.#convertedSince >= CONVERSION_MS) {
+    if (this.#now - (this.#convertedSince ?? -Infinity) >= CONVERSION_MS) {
       this.#converted = [new Map(), this.#converted[0]]
       this.#convertedSince = this.#now
     }

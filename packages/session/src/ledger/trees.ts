@@ -1,4 +1,5 @@
 /** The scheduler's table. A *tree* is a root name with all names below it, and has an entry while it has calls. */
+import { hashOfRoot } from '@holdfast/lock-engine/internal'
 import type { Instant } from '@holdfast/primitives'
 import { Fifo, Queue, type Queued } from '@holdfast/primitives/internal'
 import type { AskedOfLock, CompletionEvent } from '../contract/session-types.ts'
@@ -188,14 +189,4 @@ export class Trees {
       this.#buckets[tree.hash & (length - 1)] = tree
     }
   }
-}
-
-function hashOfRoot({ space, name }: ResourceName): number {
-  let hash = Math.imul(0x811c9dc5 ^ space.length, 0x01000193)
-  for (let at = 0; at < space.length; at += 1)
-    hash = Math.imul(hash ^ space.charCodeAt(at), 0x01000193)
-  hash = Math.imul(hash ^ name.length, 0x01000193)
-  for (let at = 0; at < name.length; at += 1)
-    hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193)
-  return hash >>> 0
 }

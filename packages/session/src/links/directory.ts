@@ -2,7 +2,7 @@
  * Tells which member masters a name that nobody has used yet: its directory node. That is only a hint, because any node
  * forwards a request to the true master. So a stale directory costs a hop, and never a lock.
  */
-import { directoryNode, keyOf } from '@holdfast/lock-engine/internal'
+import { directoryNode } from '@holdfast/lock-engine/internal'
 import type { NodeName } from '@holdfast/primitives'
 import type { Event } from '../contract/session-types.ts'
 import type { LinkTarget, NodeStatus, ResourceName } from '../model/messages.ts'
@@ -35,6 +35,6 @@ export class Directory {
   }
 
   memberFor(resource: ResourceName): Member | undefined {
-    return this.#byId.get(directoryNode(keyOf(resource), this.#targets))
+    return this.#byId.get(directoryNode(resource, this.#targets))
   }
 }

@@ -10,12 +10,11 @@ import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import { endedLost } from '../ledger/completions.ts'
 import { LEFT, type Ledger } from '../ledger/ledger.ts'
 import type { PlainCall } from '../model/messages.ts'
+import type { RoutedOutput } from './machine-interface.ts'
 
-type Leave = Extract<PlainCall, { readonly kind: 'leave-space' }>
+export type Leave = Extract<PlainCall, { readonly kind: 'leave-space' }>
 
 export class Discards {
-  /** True while such a call has no answer. Only then do outputs need `filter`. */
-  isUnderWay = false
   readonly #ledger: Ledger
   readonly #put: (output: SessionOutput) => void
   readonly #leaves = new Set<Leave>()
@@ -27,14 +26,13 @@ export class Discards {
 
   add(leave: Leave): void {
     this.#leaves.add(leave)
-    this.isUnderWay = true
     for (const lock of this.#ledger.locks.keys()) this.#reportLost(lock, leave)
   }
 
   /** The output as the program gets it. */
-  filter(output: SessionOutput): SessionOutput {
+  filter(output: RoutedOutput): RoutedOutput {
+    if (this.#leaves.size === 0) return output
     if (output.kind === 'answered') this.#leaves.delete(output.asked.call as Leave)
-    this.isUnderWay = this.#leaves.size > 0
     if (output.kind !== 'completed' || output.completion.outcome !== 'granted') return output
     const { call, listener } = output.asked
     // The lock of a conversion has been reported as lost.

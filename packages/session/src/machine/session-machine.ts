@@ -20,11 +20,11 @@
 
 import { type TaskWait, taskLimits } from '@holdfast/lock-engine/internal'
 import { earliestOf, type Instant, type Millis } from '@holdfast/primitives'
+import { callFault } from '../checks/check-call.ts'
 import { type ConnectionOutput, OWN_CALL } from '../connection/types.ts'
-import type { SessionOutput } from '../contract/inputs-outputs.ts'
 import type { Asked, Event, LockListener, Opened } from '../contract/session-types.ts'
 import { FailoverManager } from '../failover/failover.ts'
-import { endedLost, endedRefused, toEnd, whyRefused } from '../ledger/completions.ts'
+import { endedLost, endedRefused, toEnd, tooManyCalls } from '../ledger/completions.ts'
 import type { Ledger } from '../ledger/ledger.ts'
 import type { Sender } from '../ledger/trees.ts'
 import type { SessionEnd } from '../model/end-reasons.ts'
@@ -38,7 +38,7 @@ import {
   TIMEOUT_MS_MAX,
 } from '../model/limits.ts'
 import type { PingReport, SessionEvent } from '../model/messages.ts'
-import { Discards } from './discards.ts'
+import { Discards, type Leave } from './discards.ts'
 import type {
   RoutedInput,
   RoutedOptions,
@@ -73,16 +73,16 @@ export function createRoutedSession(options: RoutedOptions): RoutedSession {
 /** A `SessionMachine` that also manages its connections. */
 export class RoutedSession {
   readonly options: RoutedOptions
-  /** Most calls have one output, and a `push` would make room for 17. */
-  readonly #put = (output: RoutedOutput): void => {
+  readonly #put = (given: RoutedOutput): void => {
+    const output = this.#discards?.filter(given) ?? given
+    // Most calls have one output, and a `push` would make room for 17.
     if (this.outputs === NOTHING) this.outputs = [output]
     else this.outputs.push(output)
   }
-  readonly #emit = (output: SessionOutput): void =>
-    this.#put(this.#discards.isUnderWay ? this.#discards.filter(output) : output)
   readonly failover: FailoverManager
   readonly ledger: Ledger
-  readonly #discards: Discards
+  /** Absent until the program discards a lockspace. */
+  #discards: Discards | undefined
   readonly #numbers: { last: number }
   readonly #releases = new DelayedReleases()
   /** The revoked locks whose `give-up` is still due, each with the operator's reason. */
@@ -117,14 +117,13 @@ export class RoutedSession {
     this.#numbers = options.numbers ?? { last: 0 }
     this.failover = new FailoverManager(options, {
       put: options.first === ONLY ? putPlain : this.#put,
-      emit: this.#emit,
+      emit: this.#put,
       nextNumber: () => this.nextNumber(),
       handleEvent: this.#handleEvent,
       ping: (now) => this.#ping(now),
       onBroken: (detail) => this.#onBroken(detail),
     })
     this.ledger = this.failover.ledger
-    this.#discards = new Discards(this.ledger, this.#put)
     this.failover.begin(options.introduction)
   }
 
@@ -147,13 +146,15 @@ export class RoutedSession {
   call(asked: Asked, now: Instant): void {
     const { failover } = this
     const { call } = asked
+    const { limits } = this.options
     this.#enter(now)
-    const reason = whyRefused(call, this.ledger.callCount, this.options.limits)
+    const isFull = this.ledger.callCount >= limits.pendingCallsMax
+    const reason = isFull && call.kind !== 'unlock' ? tooManyCalls(limits) : callFault(call)
     const revoked = this.#revoked.size > 0 ? revocationOf(call, this.#revoked) : undefined
-    if (this.ended !== undefined || revoked !== undefined) this.#emit(endedLost(asked, revoked))
-    else if (reason !== undefined) this.#emit(endedRefused(asked, reason))
+    if (this.ended !== undefined || revoked !== undefined) this.#put(endedLost(asked, revoked))
+    else if (reason !== undefined) this.#put(endedRefused(asked, reason))
     else {
-      if (call.kind === 'leave-space' && call.force === 'discard') this.#discards.add(call)
+      if (call.kind === 'leave-space' && call.force === 'discard') this.#discard(call)
       if (call.kind === 'unlock') this.#lastUnlockAt = now
       failover.call(asked, now)
     }
@@ -196,6 +197,11 @@ export class RoutedSession {
     if (!isRoutine) this.#updateDueAt()
     failover.shared?.leave(failover.conn, now)
     if (!isRoutine || this.ended !== undefined) this.options.onChange?.(now)
+  }
+
+  #discard(leave: Leave): void {
+    this.#discards ??= new Discards(this.ledger, this.#put)
+    this.#discards.add(leave)
   }
 
   #passParked(now: Instant): void {

@@ -47,13 +47,6 @@ export class ByteWriter {
     return frame
   }
 
-  /** Copies the frame instead of ending it. For a few bytes that is much cheaper than the view that `end` makes. */
-  copyTo(target: Uint8Array, offset: number): void {
-    const block = this.#block
-    for (let at = 0; at < this.length; at += 1)
-      target[offset + at] = block[this.#start + at] as number
-  }
-
   /** Writes a number from 0 to 255. */
   byte(value: number): void {
     if (this.length === this.#room) this.#moveToNextBlock(1)

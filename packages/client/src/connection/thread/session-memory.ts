@@ -10,7 +10,7 @@ import type {
   MirrorRecord,
   SharedMemory,
 } from '@holdfast/session/internal'
-import { ByteReader, ByteWriter, createCodec } from '@holdfast/transport/internal'
+import { createCodec } from '@holdfast/transport/internal'
 import { HAS_LOCKS, LENGTH, OWNER } from './thread-messages.ts'
 
 /** The flags of `OWNER`. Its higher bits count attaches and confirms. */
@@ -29,11 +29,25 @@ const [RECORD, ANSWERED, GONE, HELD, UNLOCKING, HAS_REST] = [0, 1, 2, 3, 4, 8]
 /** The offsets in the entry of a lock, which is written for each grant. `GONE` and `ANSWERED` have only the number. */
 const AT = { number: 1, bits: 9, since: 10, token: 18, spaceLength: 26, nameLength: 28, names: 30 }
 const NO_TOKEN = -1n
+/** The length before MessagePack. */
+const LENGTH_BYTES = 4
 
-type Rest = Partial<Pick<MirroredLock, 'rare'> & Pick<MirroredLock['resource'], 'path'>>
+interface Rest {
+  readonly rare?: MirroredLock['rare']
+  readonly path?: MirroredLock['resource']['path']
+}
 
 const codec = createCodec({ limits: { stringBytesMax: 2 * NAME_MAX, arrayMax: 2 ** 20 } })
-const writer = new ByteWriter()
+
+let lastRest: { readonly rare: Rest['rare']; readonly bytes: Uint8Array } | undefined
+
+/** Locks with the same label share their `rare`, which the ledger replaces but never changes. */
+function bytesOfRest(rest: Rest): Uint8Array {
+  if (rest.path !== undefined) return codec.encode(rest)
+  if (lastRest === undefined || lastRest.rare !== rest.rare)
+    lastRest = { rare: rest.rare, bytes: codec.encode(rest) }
+  return lastRest.bytes
+}
 
 const versionOf = (owner: number): number => Math.floor(owner / ROUTE)
 
@@ -119,7 +133,7 @@ export class ProgramMemory implements Omit<SharedMemory, 'publish' | 'readNews'>
     let to = at + AT.names
     for (let from = 0; from < space.length; from += 1, to += 1) log[to] = space.charCodeAt(from)
     for (let from = 0; from < name.length; from += 1, to += 1) log[to] = name.charCodeAt(from)
-    if (hasRest) this.#addValue({ rare, path })
+    if (hasRest) this.#addBytes(bytesOfRest({ rare, path }))
   }
 
   add(record: MirrorRecord): void {
@@ -130,7 +144,7 @@ export class ProgramMemory implements Omit<SharedMemory, 'publish' | 'readNews'>
     }
     this.#take(1)
     this.#log[this.#length - 1] = RECORD
-    this.#addValue(record)
+    this.#addBytes(codec.encode(record))
   }
 
   #addNumber(kind: number, number: number): void {
@@ -140,12 +154,11 @@ export class ProgramMemory implements Omit<SharedMemory, 'publish' | 'readNews'>
     this.#view.setFloat64(at + AT.number, number, true)
   }
 
-  #addValue(value: object): void {
+  #addBytes(bytes: Uint8Array): void {
     const at = this.#length
-    writer.begin()
-    codec.write(writer, value)
-    this.#take(writer.length)
-    writer.copyTo(this.#log, at)
+    this.#take(LENGTH_BYTES + bytes.length)
+    this.#view.setUint32(at, bytes.length, true)
+    this.#log.set(bytes, at + LENGTH_BYTES)
   }
 
   /** Makes the log so much longer. */
@@ -244,8 +257,7 @@ function readEntry(log: Buffer, at: number, into: MirrorLog): number {
 }
 
 function readValue<Value>(log: Buffer, at: number): readonly [Value | undefined, end: number] {
-  const reader = new ByteReader()
-  reader.open(log.subarray(at))
-  const value = codec.read(reader) as Value | undefined
-  return [value, value === undefined ? Infinity : log.length - reader.left]
+  const end = at + LENGTH_BYTES + log.readUint32LE(at)
+  const decoded = codec.decode(log.subarray(at + LENGTH_BYTES, end))
+  return decoded.ok ? [decoded.value as Value, end] : [undefined, Infinity]
 }

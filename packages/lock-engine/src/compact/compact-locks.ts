@@ -43,7 +43,14 @@ import { has } from '../model/flags.ts'
 import { canWrite, rankOf } from '../model/lock-mode.ts'
 import type { EngineEvent, LockCall, ResourceName, ValueBlock } from '../model/messages.ts'
 import { isPlainRequest, isPlainUnlock, type Plain } from '../model/plain-calls.ts'
-import { keyOf, nameError, nameOf, type ResourceKey, rootOf } from '../model/resource-key.ts'
+import {
+  keyOf,
+  nameError,
+  nameOf,
+  type ResourceKey,
+  resourceError,
+  rootOf,
+} from '../model/resource-key.ts'
 import type { LockMessage } from '../protocol/lock-messages.ts'
 import type { WriterRecord } from '../protocol/transfer.ts'
 import type { Activity } from '../remastering/activity.ts'
@@ -124,7 +131,8 @@ export class CompactLocks {
   ): void {
     const above = parent === undefined ? undefined : locks.get(parent)
     if (above !== undefined) this.expand(above)
-    else if (parent === undefined && resource !== undefined) this.#expandName(resource)
+    else if (parent === undefined && resourceError(resource) === undefined)
+      this.#expandName(resource)
   }
 
   /** Grants a lock without any message, if the resource has no other lock and no waiting call. */

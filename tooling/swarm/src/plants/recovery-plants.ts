@@ -77,8 +77,8 @@ export const recoveryPlants: readonly Bug[] = [
   {
     name: 'act-without-lease',
     file: 'apps/node/src/machine/locks/lock-layer.ts',
-    find: 'this.#node.isActing() && !this.#isInStep',
-    replace: '!this.#isInStep',
+    find: 'this.#node.isActing() && !this.recovery.isBusy()',
+    replace: '!this.recovery.isBusy()',
     note: 'N1: a node without authority grants',
     schedule: 'eager-client',
   },

@@ -9,10 +9,9 @@ import type { Duplex } from 'node:stream'
 import tls, { type PeerCertificate } from 'node:tls'
 import { StoreSetupError } from './store.ts'
 
-export { lookupOf } from '@holdfast/transport/internal'
+export { lookupOf, waitByTimer } from '@holdfast/transport/internal'
 export { followFiles, readSmallFile } from './files.ts'
 export { hasRows, type Portable, portable, portableOf, type StoreSpec } from './portable.ts'
-export { sharedTimeouts } from './shared-timeout.ts'
 
 /**
  * Throws `StoreSetupError` for a file that is truncated or has no certificate. `file` names it in the

@@ -3,7 +3,7 @@
  * connection whose call was aborted stays open, and counts toward the limit, until the server responds.
  */
 import { EventEmitter, once } from 'node:events'
-import { sharedTimeouts } from '@holdfast/store/internal'
+import { waitByTimer } from '@holdfast/store/internal'
 import { codeOf } from '../errors.ts'
 import type { Settings } from '../settings.ts'
 import { type Link, logIn, newLink, probeServer } from './login.ts'
@@ -35,7 +35,6 @@ export class Connections {
   /** Oldest first. */
   readonly #open = new Set<Connection>()
   readonly #capacity = new EventEmitter()
-  readonly #idleTimeout = sharedTimeouts()
   #kept: Connection | undefined
   #busy: Connection | undefined
   #dialedMs = 0
@@ -192,7 +191,7 @@ export class Connections {
     for (const older of idle) this.#end(older)
     if (youngest !== connection) return
     this.#kept = connection
-    setIdleTimer(connection, this.#idleTimeout(IDLE_MS), () => this.#end(connection))
+    setIdleTimer(connection, IDLE_MS, () => this.#end(connection))
     this.#capacity.emit('change')
   }
 
@@ -216,7 +215,7 @@ export class Connections {
   }
 
   #linger(connection: Connection): void {
-    setIdleTimer(connection, AbortSignal.timeout(LOST_MS[connection.operation]), () => {
+    setIdleTimer(connection, LOST_MS[connection.operation], () => {
       const [oldest] = this.#open
       if (connection !== oldest) this.#drop(connection)
     })
@@ -249,10 +248,9 @@ function nowMs(): number {
  * Sets the single timer of an unused connection. Neither keeps the process alive, and fake timers do not
  * affect it.
  */
-function setIdleTimer(connection: Connection, timer: AbortSignal, then: () => void): void {
-  timer.addEventListener('abort', then)
+function setIdleTimer(connection: Connection, ms: number, then: () => void): void {
   connection.stopTimer?.()
-  connection.stopTimer = (): void => timer.removeEventListener('abort', then)
+  connection.stopTimer = waitByTimer(ms, then, false)
   connection.socket.unref()
 }
 

@@ -7,7 +7,7 @@ import {
   type Steps,
   sharedRecordRefusal,
 } from '@holdfast/membership/internal'
-import { sharedTimeouts } from '../shared-timeout.ts'
+import { waitByTimer } from '@holdfast/transport/internal'
 import { type Store, StoreSetupError } from '../store.ts'
 import type { PeerKeys } from './pair-credentials.ts'
 import { StorePeerKeys } from './peer-keys.ts'
@@ -52,6 +52,7 @@ export interface RegisterOptions {
 
 /** The timeout for the first check and read of the store, in ms. */
 const FIRST_READ_TIMEOUT_MS = 5_000
+const TIMED_OUT = 'The operation was aborted due to timeout'
 const REASON_LENGTH_MAX = 400
 
 /**
@@ -82,7 +83,6 @@ class StoreRegister implements HostRegister {
   readonly #host: SystemHost
   readonly #core: RegisterCore
   readonly #closed = new AbortController()
-  readonly #tableTimeout = sharedTimeouts()
   #onPlace: RegisterOptions['onPlace']
   /** The incarnation last reported to the store. */
   #noted: string | undefined
@@ -139,21 +139,28 @@ class StoreRegister implements HostRegister {
 
   async #run<Result>(
     steps: Steps<Result>,
-    { by, withinMs, table }: Pick<RegisterRequest, 'by' | 'withinMs' | 'table'>,
+    { by, withinMs }: Pick<RegisterRequest, 'by' | 'withinMs'>,
   ): Promise<Result> {
+    const late = new AbortController()
+    const abort = (): void => late.abort(new DOMException(TIMED_OUT, 'TimeoutError'))
     // Let the state machine time out first: its error message is better.
-    const lateMs = Math.ceil(withinMs) + 20
-    const late = table ? this.#tableTimeout(lateMs) : AbortSignal.timeout(lateMs)
-    const signal = AbortSignal.any([late, this.#closed.signal])
+    const cancel = waitByTimer(withinMs + 20, abort, false)
+    const signal = AbortSignal.any([late.signal, this.#closed.signal])
+    // `AbortSignal.timeout` would wake an idle node once more for each request.
+    return await this.#runUntil(steps, by, signal).finally(cancel)
+  }
+
+  async #runUntil<Result>(
+    steps: Steps<Result>,
+    by: RegisterRequest['by'],
+    signal: AbortSignal,
+  ): Promise<Result> {
     if (!this.#isChecked) await this.#check(signal)
     if (by !== undefined && by.incarnation !== this.#noted) {
       this.#noted = by.incarnation
       await this.#store.noteStart?.(by.incarnation, signal)
     }
-    const result = await runSteps(steps, this.#store, signal, this.#host)
-    // This keeps `late` from being garbage-collected.
-    late.throwIfAborted()
-    return result
+    return await runSteps(steps, this.#store, signal, this.#host)
   }
 
   async #check(signal: AbortSignal): Promise<void> {

@@ -194,7 +194,7 @@ function full() {
   holder.take({ lock: 2, ...named('left') })
   holder.ask({ kind: 'unlock', lock: 2, orphan: true })
   holder.take({ lock: 3, ...named('plain') })
-  const spy = vi.spyOn(Quota.prototype, 'admits').mockReturnValue(false)
+  const spy = vi.spyOn(Quota.prototype, 'refusal').mockReturnValue('no room')
   onTestFinished(() => spy.mockRestore())
   return { cluster, holder }
 }

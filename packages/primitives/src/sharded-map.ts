@@ -2,6 +2,8 @@ import { fnv1a } from './random.ts'
 
 /** So many entries need no shard, and keep the order of their insertion. */
 const FIRST_MAX = 8_192
+/** A small map is copied after so many deletions. `BusyMap` says why. */
+const DELETIONS_MAX = 4_096
 const SHARD_MASK = 255
 /** Neighbouring numbers share a shard, because they are mostly used together. */
 const RUN_BITS = 8
@@ -15,8 +17,11 @@ const RUN_BITS = 8
 export class ShardedMap<Key extends string | number, Value> {
   /** The number of entries. Only the map changes it. */
   size = 0
-  readonly #first = new Map<Key, Value>()
+  #first = new Map<Key, Value>()
   #shards: Map<Key, Value>[] | undefined
+  #deletions = 0
+  /** How many iterations are under way. They must see each deletion, so `#first` stays meanwhile. */
+  #readers = 0
 
   /** The value of this key. `undefined` when the map does not have the key. */
   get(key: Key): Value | undefined {
@@ -43,7 +48,12 @@ export class ShardedMap<Key extends string | number, Value> {
     if (this.size === 0) return false
     if (!(this.#shards === undefined ? this.#first : this.#mapOf(key)).delete(key)) return false
     this.size -= 1
-    if (this.size === this.#first.size && this.size < FIRST_MAX / 2) this.#shards = undefined
+    this.#deletions += 1
+    if (this.size !== this.#first.size || this.size >= FIRST_MAX / 2) return true
+    this.#shards = undefined
+    if (this.#deletions < DELETIONS_MAX || this.#readers > 0) return true
+    this.#deletions = 0
+    this.#first = new Map(this.#first)
     return true
   }
 
@@ -73,13 +83,18 @@ export class ShardedMap<Key extends string | number, Value> {
 
   *#read<Item>(itemsOf: (map: Map<Key, Value>) => Iterable<Item>): Generator<Item, void> {
     const maps = [this.#first, ...(this.#shards ?? [])]
-    for (const { map, size } of maps.map((one) => ({ map: one, size: one.size }))) {
-      let left = size
-      for (const item of itemsOf(map)) {
-        if (left === 0) break
-        left -= 1
-        yield item
+    this.#readers += 1
+    try {
+      for (const { map, size } of maps.map((one) => ({ map: one, size: one.size }))) {
+        let left = size
+        for (const item of itemsOf(map)) {
+          if (left === 0) break
+          left -= 1
+          yield item
+        }
       }
+    } finally {
+      this.#readers -= 1
     }
   }
 }

@@ -64,6 +64,8 @@ import { ProcessCopies } from './process-copies.ts'
 
 /** What a holder may send about a granted lock that has no pending call. */
 const FIRST_TO_MASTER: ReadonlySet<string> = new Set(['convert', 'unlock', 'orphan'])
+/** The first idle names last, so V8 would allocate each later object literal in the old generation. A spread is exempt. */
+const IDLE = { name: '', common: {}, session: 0, lock: 0, terms: 0, counter: 0, since: 0 }
 
 type Appointed = Extract<LockMessage, { readonly kind: 'appointed' }>
 
@@ -271,7 +273,7 @@ export class CompactLocks {
     const { view } = this.#engine
     const { counter, takenOver, entryAt = view.self } = tree
     const common = this.names.share({ space, era: eraOf(view), takenOver, entryAt, label })
-    const compact = { name, common, session: 0, lock: 0, terms: 0, counter, since: 0 }
+    const compact = { ...IDLE, name, common, counter }
     this.names.put(compact)
     return compact
   }

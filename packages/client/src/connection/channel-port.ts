@@ -19,7 +19,7 @@ const CALLS_AT_ONCE = 1_024
  * When a program makes this many calls in one turn, they are flushed early, so the node works while the
  * program makes the rest. Each further batch of the turn is twice as large, because each costs a write.
  */
-const FIRST_BATCH_SIZE = 24
+const FIRST_BATCH_SIZE = 48
 /**
  * After a turn with this many calls, the next write waits until the event loop has read all sockets: their
  * answers trigger more calls.

@@ -45,3 +45,20 @@ test.each(maps)('a large $name gives each entry once while it is emptied', ({ cr
   if (!(map instanceof BusyMap)) seen.sort((a, b) => a - b)
   expect([map.size, seen.length, seen.every((one, at) => one === at)]).toEqual([0, COUNT, true])
 })
+
+test('a small ShardedMap keeps its order through many deletions, and an iteration sees each', () => {
+  const map = new ShardedMap()
+  const churn = () => {
+    for (let at = 0; at < 10_000; at += 1) {
+      map.set(at, at)
+      map.delete(at)
+    }
+  }
+  for (const name of ['a', 'b', 'c']) map.set(name, name)
+  churn()
+  const values = map.values()
+  expect(values.next().value).toBe('a')
+  churn()
+  map.delete('b')
+  expect([...values]).toEqual(['c'])
+})

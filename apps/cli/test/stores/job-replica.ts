@@ -60,6 +60,8 @@ const commands = {
   redeem: (ticket) => redeem(space, ticket).then(({ name }) => name),
   try: async (name) => (await space.tryAcquire(name)) !== undefined,
   run: (name) => runOnce(space, name, () => undefined, { atLeastMs }),
+  // Unlike `run`, it leaves only a marker, and keeps no lock.
+  mark: (name) => runOnce(space, name, () => undefined, { everyMs: 86_400_000 }),
   // The form of the manual's nightly job, which sets its marker after the work.
   finish: (name) =>
     runOnce(space, name, () => undefined, {

@@ -98,7 +98,7 @@ describe.each([
 ])('on %s', (_, programs, startCluster) => {
   needs(...programs).for([
     ['tickets', 'give', 100_000, 160],
-    ['markers', 'run', 50_000, 350],
+    ['markers', 'mark', 50_000, 350],
     ['persistent locks', 'keep', 50_000, 350],
   ])(
     'with a quarter of a core each, replacing a replica moves the %s once (needs root)',
@@ -110,6 +110,8 @@ describe.each([
       expect(await fill(replicas[1], command, count)).toBeUndefined()
       // The names of the backlog retire, and the last voters get their votes.
       await delay(12_000)
+      // The first `fetch` compiles its library, which is no work of a node.
+      for (const replica of replicas) await read(replica, 'usage')
       for (const replica of replicas) limitToAQuarterCore(replica)
       for (const at of [0, 1, 2]) {
         const others = replicas.toSpliced(at, 1)
@@ -139,7 +141,7 @@ describe.each([
   needs(...programs).for([
     ['tickets', 'give', 'LockRefusedError'],
     ['shared tickets', 'share', 'LockRefusedError'],
-    ['markers', 'run', 'LockRefusedError'],
+    ['markers', 'mark', 'LockRefusedError'],
     ['persistent locks', 'keep', 'LockQuotaError'],
   ])('the smallest heap limits the %s of others', async ([, command, error], { annotate }) => {
     const start = await startCluster()

@@ -87,7 +87,7 @@ export class HolderTable {
     const { sessions, orphans, locks } = this.registry
     const open = sessions.get(internalSession)?.locks.size ?? 0
     if (this.lockCount !== open + orphans.size) return false
-    return locks.values().every(({ pending, unlock }) => !(pending ?? unlock))
+    return locks.each().every(({ pending, unlock }) => !(pending ?? unlock))
   }
 
   get locks(): Iterable<HeldLock> {

@@ -108,7 +108,8 @@ export class GracefulShutdown {
     }
     times.waitForPrograms(() => this.#expectsFailover(now), now)
     if (times.endsDrainTime(now)) this.#endSessions(now)
-    if (this.#awaitsOrphans(now)) return
+    // `#isQuiet` reads every orphan, so it is asked only when all else allows the node to go.
+    if (this.#awaitsOrphans(now) || times.isGone) return
     // The members would wait for a session whose `route-unregister` was not sent.
     if (routes.hasWork && locks.takesCalls && now < (times.deadline() ?? now)) return
     if (!times.mayGo(times.isHandedOver && (this.#isQuiet || this.#hasOnlyExtensions(now)), now))
@@ -152,10 +153,10 @@ export class GracefulShutdown {
   #awaitsOrphans(now: Instant): boolean {
     const { self, membership, locks, outbox } = this.#node
     const { promiseMs } = membership.timing
-    if (!othersStay(membership.view, self) || this.#isQuiet) return false
+    if (!othersStay(membership.view, self)) return false
     const isAwaited = ({ route, until }: AwaitedRoute): boolean =>
       route.phase !== 'replaced' && now < until + promiseMs
-    if (!this.#withPersistentLocks.some(isAwaited)) return false
+    if (!this.#withPersistentLocks.some(isAwaited) || this.#isQuiet) return false
     if (this.times.postpone(now))
       outbox.observe({ kind: 'handing-over', locks: locks.engine.lockCount })
     return true

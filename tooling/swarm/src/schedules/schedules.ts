@@ -58,7 +58,6 @@ import { supportComesLate } from './leases/support-comes-late.ts'
 import { supportGoesAstray } from './leases/support-goes-astray.ts'
 import { tieBreakerMoves } from './leases/tie-breaker-moves.ts'
 import { witnessRestarts } from './leases/witness-restarts.ts'
-import { backlogs } from './load/backlogs.ts'
 import { eagerClient } from './load/eager-client.ts'
 import { greedyClient } from './load/greedy-client.ts'
 import { namesComeAndGo } from './load/names-come-and-go.ts'
@@ -110,6 +109,7 @@ import {
   secondCrashInSilence,
   timeoutRaces,
 } from './sessions/timeout-races.ts'
+import { backlogs } from './store/backlogs.ts'
 import { storeCopies } from './store/store-copies.ts'
 import { storeDeaths } from './store/store-deaths.ts'
 import { formerMemberDowntime } from './store/store-downtime.ts'

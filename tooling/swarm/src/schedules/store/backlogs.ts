@@ -10,8 +10,8 @@ import { hasRows } from '../../world/store/registers.ts'
 import { Holder } from '../script/holder.ts'
 import { type Schedule, staged, voters } from '../script/schedule.ts'
 import type { Stage } from '../script/stage.ts'
-import { once } from '../store/store-failovers.ts'
-import { stagedOnStore } from '../store/store-worlds.ts'
+import { once } from './store-failovers.ts'
+import { stagedOnStore } from './store-worlds.ts'
 
 const BACKLOG = 8_000
 /** So many locks carry the tickets, and each has one call under way. */

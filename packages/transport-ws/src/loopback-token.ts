@@ -12,7 +12,7 @@ import { chmodSync, lstatSync, readFileSync } from 'node:fs'
 import { access, constants, lstat, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import { tmpdir, uptime } from 'node:os'
 import { dirname, join } from 'node:path'
-import { isLate, isPoolFull } from '@holdfast/transport/internal'
+import { isLate, isPoolFull, runOutsidePool } from '@holdfast/transport/internal'
 import { socketPathOf } from '@holdfast/transport/internal/sockets'
 import { clearInterval, setInterval, timeOfDay } from '@holdfast/transport/timers'
 
@@ -73,7 +73,8 @@ export async function readLoopbackToken(
   const port = isOfCustomTransport ? address : (socketPathOf(address) ?? loopbackPort(address))
   if (port === undefined) return undefined
   const opened = openFolders()
-  if ((await isLate(opened, LATE_MS.folders)) && !(await isPoolFull(LATE_MS.pool))) await opened
+  const isStuck = (await isLate(opened, LATE_MS.folders)) && (await isPoolFull(LATE_MS.pool))
+  await (isStuck ? Promise.race([opened, openFoldersOutsidePool()]) : opened)
   return readNewest(tokenFile(port))?.text
 }
 
@@ -94,6 +95,11 @@ function openFolders(): Promise<void> {
     opening = undefined
   })()
   return opening
+}
+
+function openFoldersOutsidePool(): Promise<unknown> {
+  const folders = JSON.stringify(tokenFolders())
+  return runOutsidePool(`for (const folder of ${folders}) fs.readdir(folder, () => {})`)
 }
 
 /** `mark`: the listener has saved sessions. `alive`: it runs, and may have others. */

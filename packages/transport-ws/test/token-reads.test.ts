@@ -1,7 +1,7 @@
 /** Neither a hung file system nor a full pool may stop the thread that reads a token. */
 import { lstatSync } from 'node:fs'
 import { open } from 'node:fs/promises'
-import { isPoolFull } from '@holdfast/transport/internal'
+import { isPoolFull, runOutsidePool } from '@holdfast/transport/internal'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { publishLoopbackToken, readLoopbackToken } from '../src/loopback-token.ts'
 
@@ -35,4 +35,15 @@ test('a hung file system takes one thread of the pool, and gets no synchronous c
 test('a token is read while the pool is full', async () => {
   await hangNextRead(true)
   expect(await readLoopbackToken(`unix:${path}`)).toBe('secret')
+})
+
+test('a hung file system gets no synchronous call while the pool is full', async () => {
+  await hangNextRead(true)
+  const hang = Promise.withResolvers()
+  vi.mocked(runOutsidePool).mockReturnValueOnce(hang.promise)
+  const read = readLoopbackToken(`unix:${path}`)
+  await expect.poll(() => runOutsidePool).toHaveBeenCalled()
+  expect(lstatSync).not.toHaveBeenCalled()
+  hang.resolve()
+  expect(await read).toBe('secret')
 })

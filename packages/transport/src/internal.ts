@@ -6,7 +6,7 @@
 export type { AnswerRead, HelloAnswer } from './adapter/handshake.ts'
 export { LastKnown } from './adapter/last-known.ts'
 export type { OpeningOptions } from './adapter/opening.ts'
-export { isLate, isPoolFull } from './adapter/thread-pool.ts'
+export { isLate, isPoolFull, runOutsidePool } from './adapter/thread-pool.ts'
 export { waitByTimer } from './adapter/wait.ts'
 export { ByteReader } from './codec/byte-reader.ts'
 export { ByteWriter } from './codec/byte-writer.ts'

@@ -1,3 +1,4 @@
+import childProcess from 'node:child_process'
 import crypto from 'node:crypto'
 import dns from 'node:dns'
 import fs from 'node:fs'
@@ -48,7 +49,7 @@ test('the last answer outlasts an outage of the resolver, but not the name', asy
 })
 
 /** The pool answers nothing. Returns the records of the name server, which the test may change. */
-function fillPool(files = {}) {
+function fillPool(files = {}, asksSystem = false) {
   const records = new Map()
   const jobs = []
   const find = async (name) => records.get(name) ?? Promise.reject({ code: 'ENOTFOUND' })
@@ -64,6 +65,8 @@ function fillPool(files = {}) {
         /^\/etc\//.test(path) ? (files[path] ?? '') : readFileSync(path, how),
       ),
   ]
+  const findNothing = (_, __, ___, done) => done(new Error('ENOTFOUND'))
+  if (!asksSystem) spies.push(vi.spyOn(childProcess, 'execFile').mockImplementation(findNothing))
   onTestFinished(() => {
     for (const spy of spies) spy.mockRestore()
     for (const done of jobs) done()
@@ -96,4 +99,9 @@ test.each([
   for (const [at, name] of [...names, 'n1.far.invalid.a.invalid'].entries())
     records.set(name, [`127.0.0.${3 + at}`])
   expect(await promisify(lookupOf())(host, {})).toBe(address)
+})
+
+test('with a full pool a name is found that only the system knows', async () => {
+  fillPool({}, true)
+  expect(await promisify(lookupOf())('localhost', {})).toMatch(/^(127\.0\.0\.1|::1)$/)
 })

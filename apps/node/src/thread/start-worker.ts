@@ -1,5 +1,5 @@
-import { isMainThread, type MessagePort, Worker } from 'node:worker_threads'
-import { roomForThread, threadFlags } from '@holdfast/client/internal'
+import { isMainThread, type MessagePort, type Worker } from 'node:worker_threads'
+import { startThread, threadFlags } from '@holdfast/client/internal'
 import { threadCode } from './thread-code.ts'
 
 export interface WorkerData {
@@ -21,14 +21,13 @@ export function startWorker(port: MessagePort): Worker {
   if ('bun' in process.versions || 'deno' in process.versions)
     throw new Error('the runtime is not Node.js')
   // With `--input-type`, which a thread inherits, it cannot start from a file.
-  return new Worker(threadCode(), {
-    eval: true,
+  return startThread(threadCode(), {
     name: 'holdfast node',
     // A thread within a thread inherits the tracking of descriptors.
     workerData: { port, holdfastKeepsDescriptors: isMainThread } satisfies WorkerData,
     trackUnmanagedFds: false,
     transferList: [port],
-    resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MIB, ...roomForThread(CODE_MIB) },
+    resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MIB, codeRangeSizeMb: CODE_MIB },
     ...threadFlags(process),
   })
 }

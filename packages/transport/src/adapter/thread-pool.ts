@@ -29,3 +29,29 @@ export async function isPoolFull(ms: Millis): Promise<boolean> {
   if (await isLate(own, ms)) await new Promise((resolve) => setImmediate(resolve))
   return probe === own
 }
+
+const helpers = new Map<string, Promise<string | undefined>>()
+
+/**
+ * Runs a script in a process of its own, which has its own pool, and may hang without stopping a thread of the program.
+ * Resolves with its output, or with `undefined` if it fails or cannot start. Equal calls share one process.
+ */
+export function runOutsidePool(script: string): Promise<string | undefined> {
+  return helpers.getOrInsertComputed(script, () =>
+    runNode(script)
+      .catch(() => undefined)
+      .finally(() => helpers.delete(script)),
+  )
+}
+
+async function runNode(script: string): Promise<string | undefined> {
+  // A packaged application would start itself again.
+  if (!/[\\/]node(js|\.exe)?$/i.test(process.execPath)) return undefined
+  const { execFile } = process.getBuiltinModule('node:child_process')
+  const options = { env: { ...process.env, NODE_OPTIONS: '' }, windowsHide: true }
+  return await new Promise((resolve) =>
+    execFile(process.execPath, ['-e', script], options, (error, output) =>
+      resolve(error ? undefined : output),
+    ),
+  )
+}

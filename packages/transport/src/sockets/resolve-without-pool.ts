@@ -1,7 +1,9 @@
 /**
  * Resolves a host name as the system usually does: by the hosts file, and then by DNS with the search list. Unlike
  * `dns.lookup`, c-ares needs no thread of libuv's pool, but in Node.js it uses neither of the two by itself.
+ * Only the system knows its other sources, such as mDNS, and asking it costs a process.
  */
+import { runOutsidePool } from '../adapter/thread-pool.ts'
 
 /** As in Node.js, whose types a user may not have installed. */
 export interface LookupAddress {
@@ -16,12 +18,19 @@ export async function resolveWithoutPool(host: string): Promise<LookupAddress[] 
   const { isIP } = process.getBuiltinModule('node:net')
   const name = host.toLowerCase()
   const listed = linesOf('/etc/hosts').filter((words) => words.indexOf(name) > 0)
-  const addresses = listed.length > 0 ? listed.map(([address = '']) => address) : await ask(name)
+  let addresses = listed.length > 0 ? listed.map(([address = '']) => address) : await askDns(name)
+  if (addresses.length === 0) addresses = await askSystem(name)
   const found = addresses.map((address) => ({ address, family: isIP(address) }))
   return found.length > 0 ? found : undefined
 }
 
-async function ask(host: string): Promise<readonly string[]> {
+async function askSystem(host: string): Promise<readonly string[]> {
+  const lookup = `dns.promises.lookup(${JSON.stringify(host)}, { all: true })`
+  const found = await runOutsidePool(`for (const one of await ${lookup}) console.log(one.address)`)
+  return found?.match(/\S+/g) ?? []
+}
+
+async function askDns(host: string): Promise<readonly string[]> {
   try {
     const resolver = new (process.getBuiltinModule('node:dns').promises.Resolver)(QUERY)
     for (const name of searchList(host)) {

@@ -1,14 +1,14 @@
 /** Starts the keepalive thread of this process. */
 
 import { existsSync } from 'node:fs'
-import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
+import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads'
 import { caSender } from '@holdfast/driver/internal'
 import type { Instant, Millis } from '@holdfast/primitives'
 import { performance } from '@holdfast/transport/timers'
 import { warnOfFallback } from '../../base/fallback-warning.ts'
 import { threadCode } from './thread-code.ts'
 import { threadFlags } from './thread-flags.ts'
-import { roomForThread } from './thread-room.ts'
+import { startThread } from './thread-room.ts'
 
 const CODE_MIB = 16
 const RETRY_MS: Millis = 1_000
@@ -48,12 +48,11 @@ export function threadPort(): MessagePort | undefined {
 }
 
 function startWorker(start: string, theirs: MessagePort): Worker {
-  const started = new Worker(start, {
-    eval: true,
+  const started = startThread(start, {
     workerData: theirs,
     transferList: [theirs],
     name: 'holdfast keepalive',
-    resourceLimits: roomForThread(CODE_MIB),
+    resourceLimits: { codeRangeSizeMb: CODE_MIB },
     ...threadFlags(process),
   })
   started.on('error', (error) => warnOfFallback('thread', error))

@@ -140,6 +140,21 @@ const bugs: readonly Bug[] = [
     schedule: 'blocks-in-restarts',
   },
   {
+    name: 'confirm-comes-too-late',
+    file: 'packages/session/src/failover/next-node.ts',
+    find: 'const CONFIRM_PART = 1 / 10',
+    replace: 'const CONFIRM_PART = -Infinity',
+    also: [
+      {
+        file: 'packages/session/src/failover/failover.ts',
+        find: "event.reason === 'session-expired' && this.phase === 'resuming'",
+        replace: 'false',
+      },
+    ],
+    note: 'C10: a program that has blocked since its attach confirms a route that has expired, and loses its locks',
+    schedule: 'steps-in-restarts',
+  },
+  {
     name: 'old-news-of-the-thread',
     file: 'packages/client/src/connection/thread/keepalive.ts',
     find: 'now - (sharedNow() - update.at)',

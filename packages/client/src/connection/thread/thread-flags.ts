@@ -16,7 +16,7 @@ const HAS_VALUE = /^(-C|--conditions|--dns-result-order|--require|--experimental
 export function threadFlags({
   execArgv,
   env,
-}: Pick<NodeJS.Process, 'execArgv' | 'env'>): WorkerOptions {
+}: Pick<NodeJS.Process, 'execArgv' | 'env'>): Pick<WorkerOptions, 'execArgv' | 'env'> {
   const { NODE_OPTIONS = '', ...others } = env
   const args = [...splitArgs(NODE_OPTIONS), ...execArgv]
   const flags = args.map((arg, at) =>

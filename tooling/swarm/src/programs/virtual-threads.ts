@@ -84,3 +84,8 @@ export class MessageChannel {
 export function receiveMessageOnPort({ unread }: MessagePort): { message: unknown } | undefined {
   return unread.length === 0 || unread[0] === CLOSE ? undefined : { message: unread.shift() }
 }
+
+/** Under `ulimit -v`, the library waits for this flag of a new thread. A virtual one reserves no address space. */
+export function setEnvironmentData(_key: string, started: Int32Array): void {
+  started.fill(1)
+}

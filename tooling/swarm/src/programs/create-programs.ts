@@ -24,6 +24,8 @@ import { ticketJobs } from './ticket-jobs.ts'
 
 /** The lengths of synchronous steps: from less than the time between two pings, to most of a lease. */
 const STEPS_MS = [50, 400, 900, 1_300, 2_000]
+/** About as long as the first lease of a new route. */
+const LONG_STEPS_MS = [2_300, 2_600, 2_900]
 
 export function membersOf({ options }: World): readonly string[] {
   return options.nodes.filter(({ witness }) => !witness).map(({ name }) => name)
@@ -112,7 +114,8 @@ function fatesOf({ options }: World): readonly Fate[] {
 function drawStepMs({ options, simulation }: World, program: string): Millis | undefined {
   const random = simulation.random(`steps of ${program}`)
   const isInSteps = options.blocks === undefined ? random.chance(1, 3) : options.blocks === 'steps'
-  return isInSteps ? random.pick(STEPS_MS) : undefined
+  const areLong = options.blocks === 'steps' && options.seed % 3 === 0
+  return isInSteps ? random.pick(areLong ? LONG_STEPS_MS : STEPS_MS) : undefined
 }
 
 /** Every other program uses semaphores, unless the world is about a single job. */

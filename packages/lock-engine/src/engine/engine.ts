@@ -403,10 +403,12 @@ class Engine implements LockEngine {
   }
 
   countOrphans(): number {
-    const { holders, masters, view } = this.#tables
-    const { tally, ticketsAndMarkers } = masters.placeholders
+    const { holders, masters, reserved, view } = this.#tables
+    const { ticketsAndMarkers } = masters.placeholders
     const isFirst = view.members[0]?.id === view.self
-    return holders.registry.orphans.size + tally.total + (isFirst ? ticketsAndMarkers : 0)
+    return (
+      holders.registry.orphans.size + reserved.countOrphans() + (isFirst ? ticketsAndMarkers : 0)
+    )
   }
 
   placeOf(session: number, lock: number): LockSummary | undefined {

@@ -243,6 +243,11 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
     add(id: string, claim: string, now: Instant): void
     /** `isAbandoned`: it has expired or was purged, which counts like the death of a holder. */
     remove(id: string, isAbandoned: boolean, now: Instant): void
+    /**
+     * Lets their reservations stand for this node's orphans beyond `orphansInFull`. Stops at a lock whose reservations the
+     * caller is changing. Returns true if it has to be called again in the next turn.
+     */
+    replaceOldOrphans(isChanging: (session: number, lock: number) => boolean, now: Instant): boolean
   }
   /** True if a session may fail over to this node with so many locks. They may exceed `locksMax`. */
   hasRoomFor(locks: number): boolean

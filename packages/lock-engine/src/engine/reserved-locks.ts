@@ -20,6 +20,7 @@ import {
 import type { ReclaimTables } from '../reclaim/tables.ts'
 import type { Job } from '../services/long-work.ts'
 import type { LockEngine } from './lock-engine.ts'
+import { replaceOldOrphans } from './old-orphans.ts'
 
 interface ReservedTables extends ReclaimTables {
   now: Instant
@@ -125,9 +126,15 @@ export class ReservedLocks {
     this.#tables.handleOwnMessages()
   }
 
-  /** Masters the persistent locks' names that recovery has left without a master, so that their orphans are back. */
+  replaceOldOrphans(isChanging: (session: number, lock: number) => boolean, now: Instant): boolean {
+    this.#tables.now = now
+    return replaceOldOrphans(this.#tables, isChanging)
+  }
+
+  /** Masters the names of persistent locks that recovery has left without a master, unless they are a backlog. */
   *open(): Job {
     const { masters, directory, view } = this.#tables
+    if (masters.placeholders.isBacklog) return
     for (const backed of masters.placeholders.backings.keys) {
       const key = rootOf(backed)
       const counter = masters.trees.get(key) ? undefined : directory.counterOfNew(key)
@@ -150,27 +157,51 @@ export class ReservedLocks {
   /** True if this node answers for the reservation in a query: as its master, or else as its directory node. */
   isListedHere(reserved: Reserved): boolean {
     const { masters, directory } = this.#tables
-    if (reserved.backing) return placeholderOf(reserved) !== undefined
-    const tree = masters.trees.treeOf(reserved.key)
-    return tree ? tree.state !== 'closed' : directory.counterOfNew(reserved.key) !== undefined
+    const { key, backing } = reserved
+    if (backing && placeholderOf(reserved)) return true
+    // A resource in use has the lock or its placeholder. Else one reservation stands for the orphan.
+    if (backing && masters.trees.get(key)?.isEmpty === false) return false
+    if (backing && masters.placeholders.firstWantedOf(backing) !== reserved) return false
+    const tree = masters.trees.treeOf(key)
+    return tree ? tree.state !== 'closed' : directory.counterOfNew(rootOf(key)) !== undefined
   }
 
-  /** For reports: a placeholder outside the tables for each ticket and marker that has none. `undefined` is a step without one. */
+  /** The orphans that only a reservation stands for, and for which this node answers. Reads all backings. */
+  countOrphans(): number {
+    let count = 0
+    for (const { reservations } of this.#tables.masters.placeholders.backings.byName.values())
+      for (const one of reservations) if (this.isListedHere(one)) count += 1
+    return count
+  }
+
+  /** For reports: a placeholder outside the tables for each reservation that needs one. `undefined` is a step without one. */
   *unplaced(key?: ResourceKey): Generator<MasterCopy | undefined, void> {
-    const { masters, view } = this.#tables
-    const { placeholders } = masters
-    for (const one of key === undefined ? placeholders.byId.values() : placeholders.on(key)) {
-      const fields = { key: one.key, takenOver: 0, counter: 0, entryAt: undefined }
-      const isUnplaced = placeholderOf(one) === undefined && this.isListedHere(one)
-      yield isUnplaced ? one.placeOn(new Tree(fields, { last: 0 }).root, view.self) : undefined
-    }
+    const all = key === undefined ? this.#tables.masters.placeholders.byId.values() : this.#on(key)
+    for (const one of all) yield this.#unplacedCopyOf(one)
+  }
+
+  *unplacedBelow(key: ResourceKey): Generator<MasterCopy | undefined, void> {
+    const { byId, backings } = this.#tables.masters.placeholders
+    for (const one of backings.hasBelow(rootOf(key)) ? byId.values() : [])
+      yield one.key !== key && one.key.startsWith(key) ? this.#unplacedCopyOf(one) : undefined
+  }
+
+  #unplacedCopyOf(reserved: Reserved): MasterCopy | undefined {
+    if (placeholderOf(reserved) !== undefined || !this.isListedHere(reserved)) return undefined
+    const fields = { key: reserved.key, takenOver: 0, counter: 0, entryAt: undefined }
+    return reserved.placeOn(new Tree(fields, { last: 0 }).root, this.#tables.view.self)
   }
 
   /** True for a result of `unplaced` whose reservation has not ended since. */
   isUnplaced({ resource, session, lock }: MasterCopy): boolean {
-    const all =
-      session === reservedSession ? this.#tables.masters.placeholders.on(resource.key) : []
-    return Iterator.from(all).some((one) => one.lock === lock)
+    return session === reservedSession && this.#on(resource.key).some((one) => one.lock === lock)
+  }
+
+  /** The reservations of a resource that may lack a placeholder. */
+  *#on(key: ResourceKey): Generator<Reserved, void> {
+    const { placeholders, trees } = this.#tables.masters
+    yield* placeholders.on(key)
+    if (trees.get(key)?.isEmpty !== false) yield* placeholders.backings.reservationsOn(key)
   }
 }
 

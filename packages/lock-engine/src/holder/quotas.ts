@@ -50,9 +50,13 @@ export class Quota {
     this.#sweep()
   }
 
+  counts(session: number): boolean {
+    return this.#sessions.has(session)
+  }
+
   /** True if the orphan counts for this quota, and shares its place with no adopter yet. */
   covers({ session, number }: HeldLock): boolean {
-    return this.#sessions.has(session) && !this.#exists(this.#adopters.get(number))
+    return this.counts(session) && !this.#exists(this.#adopters.get(number))
   }
 
   /** Call in place of `take`, for the adopter of an orphan that the quota `covers`. */
@@ -102,6 +106,11 @@ export class Quotas {
 
   constructor(registry: LockRegistry) {
     this.#registry = registry
+  }
+
+  /** True if the locks of this session, open or ended, count for a quota. */
+  count(session: number): boolean {
+    return this.#byUser.values().some((quota) => quota.counts(session))
   }
 
   set({ session, user, locksMax }: SessionQuota): void {

@@ -53,6 +53,8 @@ export class LockRegistry {
   /** By the key of the root. */
   readonly trees: BusyMap<ResourceKey, KnownTree> = new BusyMap()
   readonly orphans: Set<HeldLock> = new Set()
+  /** The orphans that `engine/old-orphans.ts` has yet to look at, the oldest first. */
+  readonly recentOrphans: Set<HeldLock> = new Set()
   /** How many full locks each session has left behind: its orphans, and after its end the locks that are being freed. */
   readonly leftBehind: Map<number, number> = new Map()
   readonly quotas: Quotas = new Quotas(this)
@@ -87,9 +89,14 @@ export class LockRegistry {
 
   /** Adds the orphan of a node that has left. */
   addOrphan(lock: HeldLock): void {
-    this.orphans.add(lock)
+    this.noteOrphan(lock)
     this.countLeftBehind(lock.session, 1)
     this.#add(lock)
+  }
+
+  noteOrphan(lock: HeldLock): void {
+    this.orphans.add(lock)
+    this.recentOrphans.add(lock)
   }
 
   /** Detaches a lock from its open session and its parent. The lock itself stays. */
@@ -114,7 +121,7 @@ export class LockRegistry {
   remove(lock: HeldLock): boolean {
     const { tree } = lock
     const wasThere = this.locks.delete(lock.number)
-    this.orphans.delete(lock)
+    if (this.orphans.delete(lock)) this.recentOrphans.delete(lock)
     leaveTally(lock)
     this.#unindex(lock)
     lock.parent?.below?.delete(lock)

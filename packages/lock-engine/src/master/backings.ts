@@ -3,15 +3,18 @@
  * while the lock is on its resource, held or as an orphan. When the lock is gone without an unlock, as after
  * the death of its node, a placeholder takes its place.
  *
+ * In a large backlog, a name that nobody uses has no placeholder and no master until its next request, as with tickets.
+ *
  * Invariant: before each decision to grant, each backing that is not ending has its lock or one placeholder.
  */
-import type { ResourceKey } from '../model/resource-key.ts'
+import { type ResourceKey, rootOf } from '../model/resource-key.ts'
 import type { EngineView } from '../model/view.ts'
 import { lockName, type ReservedClaim, textOfRange } from '../protocol/reserved-claim.ts'
 import type { Backing, Reserved } from './reserved.ts'
 import type { MasterCopy, Resource } from './resource.ts'
 import type { Routes } from './routes.ts'
 import { isOrphan, isPlaceholder, isRetained } from './survival.ts'
+import { Tally } from './tally.ts'
 
 /**
  * Divides the backings of a resource at its master, so that a grant pass visits only those that may need a change.
@@ -42,7 +45,12 @@ export class Settlement {
 
 export class Backings {
   readonly byName: Map<string, Backing> = new Map()
-  readonly #byKey = new Map<ResourceKey, { readonly all: Set<Backing>; settlement?: Settlement }>()
+  readonly #byKey = new Map<
+    ResourceKey,
+    { readonly all: Set<Backing>; settlement?: Settlement | undefined }
+  >()
+  /** How many resources with backings there are below each root. */
+  readonly #below = new Tally<ResourceKey>()
   readonly #routes: Routes<MasterCopy>
 
   constructor(routes: Routes<MasterCopy>) {
@@ -57,6 +65,23 @@ export class Backings {
     return this.#byKey.size > 0 && this.#byKey.has(key)
   }
 
+  hasBelow(root: ResourceKey): boolean {
+    return this.#byKey.size > 0 && this.#below.get(root) > 0
+  }
+
+  reservationsOn(key: ResourceKey): readonly Reserved[] {
+    return [...(this.#byKey.get(key)?.all ?? [])].flatMap(({ reservations }) => [...reservations])
+  }
+
+  /** Call this when the resource has lost all its copies, so that its backings do not keep it in memory. */
+  leave(resource: Resource): void {
+    const entry = this.#byKey.get(resource.key)
+    if (entry?.settlement?.resource !== resource) return
+    entry.settlement = resource.settlement = undefined
+    for (const backing of entry.all) backing.lock = undefined
+    for (const one of this.reservationsOn(resource.key)) one.copy = one.redeemer = undefined
+  }
+
   /** `undefined` for a resource without backings. On a resource that was made anew, none is settled. */
   on(resource: Resource): Settlement | undefined {
     const entry = this.#byKey.size === 0 ? undefined : this.#byKey.get(resource.key)
@@ -68,6 +93,7 @@ export class Backings {
   add(name: string, reserved: Reserved, view: EngineView): Backing {
     const backing = this.byName.get(name) ?? { name, reservations: new Set() }
     const entry = this.#byKey.get(reserved.key) ?? { all: new Set() }
+    if (entry.all.size === 0 && isBelowRoot(reserved)) this.#below.add(rootOf(reserved.key))
     backing.reservations.add(reserved)
     this.byName.set(name, backing)
     this.#byKey.set(reserved.key, entry)
@@ -88,7 +114,9 @@ export class Backings {
     if (backing.lock !== undefined) entry?.settlement?.unsettle(backing.lock)
     entry?.settlement?.unsettled.delete(backing)
     entry?.all.delete(backing)
-    if (entry?.all.size === 0) this.#byKey.delete(reserved.key)
+    if (entry?.all.size !== 0) return
+    this.#byKey.delete(reserved.key)
+    if (isBelowRoot(reserved)) this.#below.remove(rootOf(reserved.key))
   }
 
   /**
@@ -122,6 +150,10 @@ export class Backings {
     const routed = this.#routes.find({ id, number: Number.POSITIVE_INFINITY }, Number(number))
     return isOn(resource, routed) ? routed : undefined
   }
+}
+
+function isBelowRoot({ key }: Reserved): boolean {
+  return key !== rootOf(key)
 }
 
 function isOn(resource: Resource, copy: MasterCopy | undefined): boolean {

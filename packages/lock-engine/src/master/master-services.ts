@@ -1,13 +1,12 @@
 import type { NodeId } from '@holdfast/primitives'
 import type { ResourceKey } from '../model/resource-key.ts'
 import type { ClusterView, Services } from '../services/services.ts'
-import type { Freed, MasterCopy, Resource, Tree } from './resource.ts'
+import type { Freed, MasterCopy, Resource } from './resource.ts'
 
 /** The services that master code uses, including its callbacks into other tables. */
 export interface MasterServices extends Services, ClusterView {
   /** See `placeholders.ts`. */
   readonly placeholders: {
-    readonly tally: { clear(tree: Tree): void }
     settle(resource: Resource): boolean
     passOn(former: MasterCopy, adopter: MasterCopy): void
     orphansFor(request: MasterCopy): readonly unknown[]

@@ -26,10 +26,9 @@ import type { MasterServices } from './master-services.ts'
 import { grantInPlaceOf } from './operations.ts'
 import { anybody, wantedBy } from './orphans.ts'
 import { type Backing, Reserved } from './reserved.ts'
-import type { MasterCopy, Resource, Tree } from './resource.ts'
+import type { MasterCopy, Resource } from './resource.ts'
 import type { Routes } from './routes.ts'
 import { isOrphan, isPlaceholder, noteSurvival } from './survival.ts'
-import { Tally } from './tally.ts'
 
 /** More placeholders than these stay on an unused resource, because each request would have to make them again. */
 const REMADE_MAX = 8
@@ -39,8 +38,6 @@ export class Placeholders {
   /** The reservations that this node wants the cluster to end. They can no longer be redeemed here. */
   readonly unwanted: Set<string> = new Set()
   readonly backings: Backings
-  /** Counts the placeholders of persistent locks in the trees that this node masters. */
-  readonly tally: Tally<Tree> = new Tally()
   /** The tickets and markers. */
   readonly #byKey = new Map<ResourceKey, Reserved | Set<Reserved>>()
   #backingCount = 0
@@ -51,8 +48,15 @@ export class Placeholders {
     this.backings = new Backings(routes)
   }
 
+  /** True if the resource has reservations, or is a root with some below it. Such a name is never compact. */
   has(key: ResourceKey): boolean {
-    return (this.#byKey.size > 0 && this.#byKey.has(key)) || this.backings.has(key)
+    if (this.byId.size === 0) return false
+    return this.#byKey.has(key) || this.backings.has(key) || this.backings.hasBelow(key)
+  }
+
+  /** True if persistent locks are so many that their unused names retire. */
+  get isBacklog(): boolean {
+    return this.backings.byName.size > this.#master.limits.orphansInFull
   }
 
   get ticketsAndMarkers(): number {
@@ -93,7 +97,7 @@ export class Placeholders {
   remove(reserved: Reserved, isAbandoned: boolean): Resource | undefined {
     this.#forget(reserved)
     const copy = placeholderOf(reserved)
-    this.#assign(reserved, undefined)
+    reserved.copy = undefined
     if (copy === undefined) return undefined
     const { resource } = copy
     resource.end(copy)
@@ -107,8 +111,7 @@ export class Placeholders {
   place(resource: Resource): void {
     if (!this.has(resource.key)) return
     for (const reserved of this.on(resource.key)) {
-      if (reserved.copy?.resource !== resource)
-        this.#assign(reserved, this.#create(resource, reserved))
+      if (reserved.copy?.resource !== resource) reserved.copy = this.#create(resource, reserved)
     }
     if (this.settle(resource)) this.#master.passAgain(resource, [undefined])
   }
@@ -119,18 +122,19 @@ export class Placeholders {
    */
   clearIfUnused(resource: Resource): void {
     const { key, size, tree, value } = resource
-    if (size === 0 || size > REMADE_MAX || !this.#byKey.has(key)) return
+    if (size === 0 || size > REMADE_MAX || value.bytes.length > 0 || !this.has(key)) return
+    if (!Iterator.from(resource.copies()).every(isPlaceholder)) return
+    const backed = this.backings.reservationsOn(key)
+    if (backed.length > 0 && (value.valid || !this.isBacklog)) return
     const all = [...this.on(key)]
-    if (size !== all.length || value.bytes.length > 0 || this.backings.has(key)) return
     const mayGo = ({ copy, claim }: Reserved): boolean =>
       copy?.resource === resource &&
       !needsResource(claim) &&
       (!value.valid || (claim.value ?? claim.range) !== undefined)
     if (tree.state !== 'open' || resource.unlocking !== undefined || !all.every(mayGo)) return
-    for (const reserved of all) {
-      resource.end(reserved.copy as MasterCopy)
-      reserved.copy = reserved.redeemer = undefined
-    }
+    for (const copy of [...resource.copies()]) resource.end(copy)
+    for (const reserved of all) reserved.copy = reserved.redeemer = undefined
+    this.backings.leave(resource)
   }
 
   /** Gives each backing whose lock is missing one placeholder. Returns true if it has removed one. */
@@ -143,24 +147,22 @@ export class Placeholders {
     let hasRemoved = false
     for (const backing of [...settlement.unsettled]) {
       const { lock, reservations } = backing
-      const all = [...reservations]
-      const placed = all.find(({ copy }) => copy?.resource === resource)
-      const wanted = all.find(({ id }) => !this.unwanted.has(id))
+      const placed = reservations.values().find(({ copy }) => copy?.resource === resource)
+      const wanted = this.firstWantedOf(backing)
       if (lock !== undefined) settlement.settle(backing, lock)
       else if (placed === undefined && wanted !== undefined)
-        this.#assign(wanted, this.#create(resource, wanted))
+        wanted.copy = this.#create(resource, wanted)
       if (lock === undefined || placed?.copy === undefined) continue
       resource.end(placed.copy)
-      this.#assign(placed, undefined)
+      placed.copy = undefined
       hasRemoved = true
     }
     return hasRemoved
   }
 
-  #assign(reserved: Reserved, copy: MasterCopy | undefined): void {
-    if (reserved.backing && reserved.copy) this.tally.remove(reserved.copy.resource.tree)
-    if (reserved.backing && copy) this.tally.add(copy.resource.tree)
-    reserved.copy = copy
+  /** The reservation that stands for the lock of a backing, should that be missing. */
+  firstWantedOf({ reservations }: Backing): Reserved | undefined {
+    return reservations.values().find(({ id }) => !this.unwanted.has(id))
   }
 
   /** Any unlock ends the backing, also that of an operator or of a session that is gone by now. */

@@ -3,7 +3,7 @@ import { defined } from '@holdfast/primitives/internal'
 import { flag } from '../model/flags.ts'
 import { reservedSession } from '../model/lock-id.ts'
 import type { ResourceKey } from '../model/resource-key.ts'
-import { type ReservedClaim, rangeOf } from '../protocol/reserved-claim.ts'
+import { type ReservedClaim, rangeOf, textOfRange } from '../protocol/reserved-claim.ts'
 import { newCopy } from './new-copy.ts'
 import type { MasterCopy, Resource } from './resource.ts'
 import { noteSurvival } from './survival.ts'
@@ -15,6 +15,8 @@ export interface Backing {
   readonly reservations: Set<Reserved>
   /** The lock, or the one that has adopted it. */
   lock?: MasterCopy | undefined
+  /** The reservation by which this node has replaced the lock, which was its orphan. */
+  replacement?: Reserved
 }
 
 /** A reservation, as the engine keeps it. Every member has all of them, so it is one small object. */
@@ -42,6 +44,12 @@ export class Reserved {
 
   get claim(): ReservedClaim {
     return JSON.parse(this.text)
+  }
+
+  /** False for the claim of a lock that has been converted since. */
+  isClaimOf({ granted, range }: MasterCopy): boolean {
+    const { claim } = this
+    return claim.mode === granted && claim.range === textOfRange(range)
   }
 
   /** Puts a new placeholder on the resource. */

@@ -45,6 +45,11 @@ export interface EngineLimits {
    * begins again. Default 2^27, half of all tokens.
    */
   readonly tokensPerView: number
+  /**
+   * How many of this node's orphans stay full locks in any case. Reservations alone stand for older ones, and beyond so many
+   * persistent locks in the cluster, their unused names have no master. Default 1,000.
+   */
+  readonly orphansInFull: number
 }
 
 /** The default of each limit. */
@@ -62,6 +67,7 @@ export const defaultLimits: EngineLimits = {
   queriesMax: 64,
   purgesMax: 64,
   tokensPerView: 2 ** 27,
+  orphansInFull: 1_000,
 }
 
 /** A lockspace name and each name of a resource, in bytes. */

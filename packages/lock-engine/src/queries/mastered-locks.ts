@@ -9,10 +9,11 @@ import { hasInName, nameOf, type ResourceKey } from '../model/resource-key.ts'
 import type { QueryFilter } from '../protocol/query-messages.ts'
 import { abridge, isSample } from './abridge.ts'
 
-/** What `engine/reserved-locks.ts` tells of tickets and markers. */
+/** What `engine/reserved-locks.ts` tells of reservations. */
 export interface ListedReservations {
   isListedHere(reserved: Reserved): boolean
   unplaced(key?: ResourceKey): Iterable<MasterCopy | undefined>
+  unplacedBelow(key: ResourceKey): Iterable<MasterCopy | undefined>
   isUnplaced(copy: MasterCopy): boolean
 }
 
@@ -132,6 +133,7 @@ export class MasteredLocks {
       if (resource.key !== key && resource.key.startsWith(key))
         yield* this.#copiesOn(resource, filter, walk)
     }
+    yield* this.reserved.unplacedBelow(key)
   }
 
   #copiesOn(

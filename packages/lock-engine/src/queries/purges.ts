@@ -91,17 +91,24 @@ export class Purges {
     const isChosen = (one: Reserved): boolean =>
       (space === undefined || space === spaceOf(one.key)) &&
       !(one.key.endsWith(markerSuffix) && isMarker(one.key, one.claim.range))
-    // A ticket may be between two masters, but it always has one directory node.
-    const isOwn = (one: Reserved): boolean =>
-      everywhere === true && one.backing === undefined
-        ? this.#engine.directoryOf(one.key) === this.#engine.view.self
-        : this.#reserved.isListedHere(one)
     if (everywhere === true) this.#placeholders.purgeBackings(isChosen)
     const { left, count } = this.#calls.purge(space)
     for (const lock of left) this.#releasing.add(lock)
-    const reserved = this.#placeholders.purge((one) => isChosen(one) && isOwn(one))
+    const reserved = this.#placeholders.purge(
+      (one) => isChosen(one) && this.#isOwn(one, everywhere),
+    )
     this.#answers.push({ to: from, reply: { kind: 'purge-told', ask, count: count + reserved } })
     this.answerIfGone()
+  }
+
+  #isOwn(one: Reserved, everywhere = false): boolean {
+    // A ticket may be between two masters, but it always has one directory node.
+    if (everywhere && one.backing === undefined)
+      return this.#engine.directoryOf(one.key) === this.#engine.view.self
+    // In a backlog, the node that lists an orphan may never have held it.
+    if (!everywhere && one.backing !== undefined && this.#placeholders.isBacklog)
+      return one.backing.replacement === one
+    return this.#reserved.isListedHere(one)
   }
 
   /** The master of a lock has answered, or the lock is gone. */

@@ -1,3 +1,4 @@
+import type { EngineLimits } from '@holdfast/lock-engine/internal'
 import type { MembershipOptions, MembershipTiming, View } from '@holdfast/membership'
 import {
   createNodeMachine,
@@ -55,12 +56,7 @@ export function createNodeProgram(
         markedAt: options.sharesPort && random.fork('port').chance(1, 4) ? 1e12 : undefined,
         idOf,
         limits: { ...limitsOf(options, random), ...heapOf(options, node) },
-        engineLimits: {
-          portion: options.portion,
-          tokensPerView: options.tokensPerView,
-          ...(options.locksMax !== undefined && { locksMax: options.locksMax }),
-          ...(options.idleMs !== undefined && { idleMs: options.idleMs }),
-        },
+        engineLimits: engineLimitsOf(options),
       })
     },
     effect(output, node) {
@@ -184,4 +180,9 @@ function effectOf(output: NodeOutput, path: PacketPath): Effect<Carried> {
     default:
       return { kind: 'none' }
   }
+}
+
+function engineLimitsOf(options: SwarmOptions): Partial<EngineLimits> {
+  const { portion, tokensPerView, locksMax, orphansInFull, idleMs } = options
+  return defined<Partial<EngineLimits>>({ portion, tokensPerView, locksMax, orphansInFull, idleMs })
 }

@@ -92,9 +92,12 @@ export class PersistentLocks {
   readonly #due = new Set<Job>()
   readonly #later = new Set<Job>()
   #retryAt: Instant | undefined
+  #hasOldOrphans = false
   #ids = 0
   /** True while a single node restores locks that were saved before 0.5.0, and so have no reservations. */
   #hasOlderLocks: boolean
+  /** False after such a restart, because those locks may find no room for reservations. */
+  readonly #replacesOrphans: boolean
   /** The uncommitted reservations of the orphans among them. */
   readonly #unbacked: AttachedItem[] = []
 
@@ -102,6 +105,7 @@ export class PersistentLocks {
   constructor(node: Context, savedIn: Pick<View, 'protocol'> | undefined) {
     this.#node = node
     this.#hasOlderLocks = savedIn !== undefined && isLegacyProtocol(savedIn)
+    this.#replacesOrphans = !this.#hasOlderLocks
   }
 
   /** Gives a call to the engine, unless its result could not be backed (Y2). */
@@ -198,7 +202,8 @@ export class PersistentLocks {
   }
 
   deadline(now: Instant): Instant | undefined {
-    return this.#due.size > 0 && this.#node.reservations.pending < PENDING_MAX ? now : this.#retryAt
+    const hasJobs = this.#due.size > 0 && this.#node.reservations.pending < PENDING_MAX
+    return hasJobs || this.#hasOldOrphans ? now : this.#retryAt
   }
 
   /** Call this after each batch of inputs, while the engine takes calls. */
@@ -211,10 +216,18 @@ export class PersistentLocks {
     this.#findOlderLocks()
     this.#backOlderOrphans(now)
     for (const job of this.#due) {
-      if (this.#node.reservations.pending >= PENDING_MAX) return
+      if (this.#node.reservations.pending >= PENDING_MAX) break
       this.#due.delete(job)
       if ((job.awaits ?? job.undoing) === undefined && !this.#later.has(job)) this.#step(job, now)
     }
+    if (this.#replacesOrphans)
+      this.#hasOldOrphans = this.#node.engine.reserved.replaceOldOrphans(this.#isChanging, now)
+  }
+
+  /** Y6: an orphan must not depend on a reservation that may be uncommitted. */
+  readonly #isChanging = (session: number, lock: number): boolean => {
+    const open = this.#node.session(session)
+    return open !== undefined && this.#sessions.get(open)?.jobs.has(lock) === true
   }
 
   #findOlderLocks(): void {

@@ -35,6 +35,16 @@ const commands = {
       .unlock()
       .then(() => true),
   keep: async (name) => (await space.acquire(name, { persistent: true })).unlock({ orphan: true }),
+  async write(name) {
+    const lock = await space.acquire(name, { persistent: true, useValue: true })
+    await lock.handle.convert('PW', { persistent: true, useValue: true, value: Buffer.from(name) })
+    return lock.unlock({ orphan: true })
+  },
+  async gift(name) {
+    const lock = await space.acquire(name, { useValue: true })
+    await lock.convert('PW', { value: Buffer.from(name) })
+    return handOver(lock, { withinMs: atLeastMs })
+  },
   share: async (name) =>
     handOver(await space.acquire(name, { mode: 'PR' }), { withinMs: atLeastMs }),
   // These three answer with JSON.

@@ -243,6 +243,8 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
     add(id: string, claim: string, now: Instant): void
     /** `isAbandoned`: it has expired or was purged, which counts like the death of a holder. */
     remove(id: string, isAbandoned: boolean, now: Instant): void
+    /** True while `replaceOldOrphans` has work, or may get some from sessions that have ended. */
+    readonly expectsOldOrphans: boolean
     /**
      * Lets their reservations stand for this node's orphans beyond `orphansInFull`. Stops at a lock whose reservations the
      * caller is changing. Returns true if it has to be called again in the next turn.

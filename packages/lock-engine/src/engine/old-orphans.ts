@@ -2,12 +2,13 @@
  * Replaces a node's older orphans by the placeholders of their backings, as the crash of that node would. A full lock takes
  * kilobytes, and has to be handed over when its node leaves. A reservation on an unused name costs a view change nothing.
  *
- * Invariant (Y6): the lock goes in the same step in which its placeholder comes. So only a master replaces its own orphans.
+ * Invariant (Y6): nothing is granted between the end of the lock and its placeholder. So only a master replaces its own orphans.
  */
 import type { HeldLock } from '../holder/lock.ts'
 import type { Reserved } from '../master/reserved.ts'
 import type { MasterCopy } from '../master/resource.ts'
 import { isOrphan } from '../master/survival.ts'
+import { emptyValue } from '../model/value-block.ts'
 import type { ReclaimTables } from '../reclaim/tables.ts'
 
 /** See `LockEngine.reserved.replaceOldOrphans`. */
@@ -43,8 +44,9 @@ function isAtRest({ holders }: ReclaimTables, lock: HeldLock): boolean {
 /** Only if the orphan is alone on its resource, and that reservation says just what it is. */
 function soleReservationOf({ masters }: ReclaimTables, copy: MasterCopy): Reserved | undefined {
   const { resource } = copy
-  if (resource.tree.state !== 'open' || resource.size !== 1 || !isOrphan(copy)) return undefined
+  if (resource.tree.state !== 'open' || !isOrphan(copy)) return undefined
   masters.placeholders.place(resource)
+  if (resource.size !== 1) return undefined
   const [only, ...others] = masters.placeholders.backings.reservationsOn(resource.key)
   if (only?.backing?.lock !== copy || others.length > 0) return undefined
   return !masters.placeholders.unwanted.has(only.id) && only.isClaimOf(copy) ? only : undefined
@@ -58,6 +60,9 @@ function replace(tables: ReclaimTables, lock: HeldLock, copy: MasterCopy): void 
   holders.removeIfOver(lock)
   resource.end(copy)
   masters.copies.delete(copy)
-  masters.placeholders.place(resource) // Y6
+  // Y6. Without a value to keep, the next request makes the placeholder.
+  if (resource.value !== emptyValue || !masters.placeholders.isBacklog)
+    masters.placeholders.place(resource)
+  else masters.placeholders.backings.leave(resource)
   masters.noteIdle(resource)
 }

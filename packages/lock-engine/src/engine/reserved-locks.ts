@@ -126,6 +126,12 @@ export class ReservedLocks {
     this.#tables.handleOwnMessages()
   }
 
+  get expectsOldOrphans(): boolean {
+    const { leftBehind, orphans, recentOrphans } = this.#tables.holders.registry
+    const ending = leftBehind.values().reduce((sum, count) => sum + count, -orphans.size)
+    return recentOrphans.size + ending > this.#tables.limits.orphansInFull
+  }
+
   replaceOldOrphans(isChanging: (session: number, lock: number) => boolean, now: Instant): boolean {
     this.#tables.now = now
     return replaceOldOrphans(this.#tables, isChanging)

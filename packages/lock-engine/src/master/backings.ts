@@ -70,7 +70,9 @@ export class Backings {
   }
 
   reservationsOn(key: ResourceKey): readonly Reserved[] {
-    return [...(this.#byKey.get(key)?.all ?? [])].flatMap(({ reservations }) => [...reservations])
+    const all: Reserved[] = []
+    for (const { reservations } of this.#byKey.get(key)?.all ?? []) all.push(...reservations)
+    return all
   }
 
   /** Call this when the resource has lost all its copies, so that its backings do not keep it in memory. */

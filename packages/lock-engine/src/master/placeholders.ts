@@ -123,7 +123,7 @@ export class Placeholders {
   clearIfUnused(resource: Resource): void {
     const { key, size, tree, value } = resource
     if (size === 0 || size > REMADE_MAX || value.bytes.length > 0 || !this.has(key)) return
-    if (!Iterator.from(resource.copies()).every(isPlaceholder)) return
+    if (!hasOnlyPlaceholders(resource)) return
     const backed = this.backings.reservationsOn(key)
     if (backed.length > 0 && (value.valid || !this.isBacklog)) return
     const all = [...this.on(key)]
@@ -131,7 +131,7 @@ export class Placeholders {
       copy?.resource === resource &&
       !needsResource(claim) &&
       (!value.valid || (claim.value ?? claim.range) !== undefined)
-    if (tree.state !== 'open' || resource.unlocking !== undefined || !all.every(mayGo)) return
+    if (tree.state !== 'open' || !all.every(mayGo)) return
     for (const copy of [...resource.copies()]) resource.end(copy)
     for (const reserved of all) reserved.copy = reserved.redeemer = undefined
     this.backings.leave(resource)
@@ -162,7 +162,8 @@ export class Placeholders {
 
   /** The reservation that stands for the lock of a backing, should that be missing. */
   firstWantedOf({ reservations }: Backing): Reserved | undefined {
-    return reservations.values().find(({ id }) => !this.unwanted.has(id))
+    for (const one of reservations) if (!this.unwanted.has(one.id)) return one
+    return undefined
   }
 
   /** Any unlock ends the backing, also that of an operator or of a session that is gone by now. */
@@ -259,6 +260,11 @@ export class Placeholders {
       if (reserved.backing?.lock && isOrphan(reserved.backing.lock)) this.unwanted.add(reserved.id)
     }
   }
+}
+
+export function hasOnlyPlaceholders(resource: Resource): boolean {
+  for (const copy of resource.allCopies()) if (!isPlaceholder(copy)) return false
+  return true
 }
 
 /** A dropped tree is closed. */

@@ -50,6 +50,8 @@ export interface EngineLimits {
    * persistent locks in the cluster, their unused names have no master. Default 1,000.
    */
   readonly orphansInFull: number
+  /** How many values of tickets a master hands over in one view, and how many of such older orphans. Default 2,000. */
+  readonly reservedValuesMax: number
 }
 
 /** The default of each limit. */
@@ -68,6 +70,7 @@ export const defaultLimits: EngineLimits = {
   purgesMax: 64,
   tokensPerView: 2 ** 27,
   orphansInFull: 1_000,
+  reservedValuesMax: 2_000,
 }
 
 /** A lockspace name and each name of a resource, in bytes. */

@@ -20,6 +20,7 @@ import { notifyHolders } from '../master/blocking.ts'
 import { pass } from '../master/granting.ts'
 import type { MasterServices } from '../master/master-services.ts'
 import type { MasterTable } from '../master/master-table.ts'
+import { hasOnlyPlaceholders } from '../master/placeholders.ts'
 import type { MasterCopy, Resource, Tree } from '../master/resource.ts'
 import { noteSurvival } from '../master/survival.ts'
 import { type ResourceKey, rootOf } from '../model/resource-key.ts'
@@ -39,6 +40,8 @@ export class MasterTakeover {
   /** The transferred state of resources that are not open yet. */
   readonly #rebuilt = new BusyMap<Resource, RebuiltResource>()
   /** Writes of unlocks in flight, for resources that are not open yet. */
+  /** How many resources with only placeholders have moved in this view. */
+  #reservedValues = { orphans: 0, tickets: 0 }
   #finalWrites: FinalWrite[] = []
   /** Their resources. Only a tree on this node takes such a write, so these names cannot be compact (L7). */
   readonly written: Set<ResourceKey> = new Set()
@@ -60,6 +63,7 @@ export class MasterTakeover {
    * of those trees, and entries for directory nodes.
    */
   *install(change: ViewChange, transfers: Transfer[]): Job {
+    this.#reservedValues = { orphans: 0, tickets: 0 }
     const { trees, copies } = this.#table
     this.#finalWrites = this.#finalWrites.filter(
       ({ takenOver }) => !this.#master.isSuperseded(takenOver),
@@ -144,7 +148,7 @@ export class MasterTakeover {
     const isAdopted = (copy: MasterCopy): boolean => this.#table.adoptions.isAdopted(copy)
     for (const resource of tree.resources) {
       this.#rebuilt.delete(resource)
-      if (tree.state === 'open' && !resource.isEmpty)
+      if (tree.state === 'open' && this.#handsOverValueOf(resource))
         transfers.push(...(yield* valueRecordsOf(resource, next, isAdopted)))
       yield
     }
@@ -156,6 +160,16 @@ export class MasterTakeover {
     }
     yield* this.#table.drop(tree)
     return transfers
+  }
+
+  /**
+   * A backlog of reservations must not become as many trees at other masters. So a view moves only some of the values that
+   * no lock keeps. The others are invalid, as after this node's death, and `redeem` restores that of a ticket.
+   */
+  #handsOverValueOf(resource: Resource): boolean {
+    if (resource.isEmpty || !hasOnlyPlaceholders(resource)) return !resource.isEmpty
+    const kind = this.#table.placeholders.backings.has(resource.key) ? 'orphans' : 'tickets'
+    return ++this.#reservedValues[kind] <= this.#master.limits.reservedValuesMax
   }
 
   /** Adds a transfer to a closed tree. The first one creates the tree, and returns its root for the directory. */
@@ -220,10 +234,15 @@ export class MasterTakeover {
   /** All transfers have arrived: rebuilds the trees that this node took over, and resumes granting. */
   *open(): Job {
     const writes = Map.groupBy(this.#finalWrites, ({ key }) => key)
+    const taken: ResourceKey[] = []
     for (const tree of this.#table.trees) {
-      if (tree.state === 'closed') yield* this.#open(tree, writes)
-      else yield
+      if (tree.state === 'closed') {
+        taken.push(tree.key)
+        yield* this.#open(tree, writes)
+      } else yield
     }
+    const [key] = taken
+    if (key !== undefined) this.#master.observe({ kind: 'taken-over', key, count: taken.length })
     this.#finalWrites = []
     this.written.clear()
   }

@@ -1,7 +1,8 @@
 /**
  * Graceful shutdown of a node. `shutdown-deadlines.ts` limits how long each step may take.
  *
- * 1. Hand the node's trees over to other masters, and send `leaving` to its sessions.
+ * 1. Send `leaving` to the node's sessions, and hand its trees over to other masters. A backlog of orphans first gives way to
+ *    its reservations, which need no handover.
  * 2. When the drain period ends, close the remaining sessions. A single-node cluster saves them
  *    (`../restart/`).
  * 3. Wait, with a timeout, until only orphans remain and their masters know of them.
@@ -34,6 +35,11 @@ export interface ShutdownContext {
   isActing(): boolean
 }
 
+/** The node stops waiting for its old orphans when none has gone for so long. */
+const STALL_MS: Millis = 2_000
+
+type Leave = Extract<NodeInput, { readonly kind: 'leave' }>
+
 interface AwaitedRoute {
   readonly route: Route
   readonly until: Instant
@@ -45,6 +51,9 @@ export class GracefulShutdown {
   /** The session that was last waited for. It saves a search at each input. */
   #awaited: SessionNumber | undefined
   #withPersistentLocks: readonly AwaitedRoute[] = []
+  /** The input that the membership has yet to get. */
+  #unannounced: Leave | undefined
+  #progress = { locks: Infinity, at: 0 }
 
   constructor(node: ShutdownContext, drainMs: Millis | undefined) {
     this.#node = node
@@ -61,14 +70,34 @@ export class GracefulShutdown {
     return this.times.underWay && saving.isPossible && isAlone(membership.view, self)
   }
 
-  begin(input: Extract<NodeInput, { readonly kind: 'leave' }>, now: Instant): void {
-    const { membership, locks, sessionManager, operators, saving } = this.#node
+  begin(input: Leave, now: Instant): void {
+    const { locks, sessionManager, operators, saving } = this.#node
     saving.onLeave(input, now)
     if (this.times.start(locks.engine.lockCount, now, input.withinMs)) {
       sessionManager.leave(now)
       operators.announcePrograms(now)
     }
+    this.#unannounced = input
+    this.#announce(now)
+  }
+
+  get #handsOver(): boolean {
+    const { self, membership } = this.#node
+    return this.#unannounced !== undefined || othersStay(membership.view, self)
+  }
+
+  /** Returns false while it waits for old orphans. */
+  #announce(now: Instant): boolean {
+    const input = this.#unannounced
+    if (input === undefined) return true
+    const { self, membership, locks, isActing } = this.#node
+    const { lockCount, reserved } = locks.engine
+    if (lockCount < this.#progress.locks) this.#progress = { locks: lockCount, at: now }
+    const mayWait = now < this.#progress.at + STALL_MS && isActing()
+    if (mayWait && !isAlone(membership.view, self) && reserved.expectsOldOrphans) return false
+    this.#unannounced = undefined
     membership.handle(input, now)
+    return true
   }
 
   /**
@@ -80,7 +109,7 @@ export class GracefulShutdown {
     return (
       !this.times.underWay ||
       this.times.isHandedOver ||
-      this.times.isLate(now, this.#node.isActing() && othersStay(membership.view, self)) ||
+      this.times.isLate(now, this.#node.isActing() && this.#handsOver) ||
       isAlone(membership.view, self)
     )
   }
@@ -95,10 +124,11 @@ export class GracefulShutdown {
   watch(now: Instant): void {
     const { times } = this
     if (!times.underWay) return
-    const { self, membership, locks, sessionManager, routes, outbox, isActing } = this.#node
+    const { membership, locks, sessionManager, routes, outbox, isActing } = this.#node
     // A session must receive the response to its last unlock before it is closed.
     locks.routeOutputs(now)
-    const movesResources = !times.isHandedOver && othersStay(membership.view, self)
+    const isAnnounced = this.#announce(now)
+    const movesResources = !times.isHandedOver && this.#handsOver
     // In a single-node cluster the node takes over its own resources, and can save them only afterwards.
     const awaitsSave = this.willSave && !locks.isRecovered
     if (
@@ -109,7 +139,7 @@ export class GracefulShutdown {
     times.waitForPrograms(() => this.#expectsFailover(now), now)
     if (times.endsDrainTime(now)) this.#endSessions(now)
     // `#isQuiet` reads every orphan, so it is asked only when all else allows the node to go.
-    if (this.#awaitsOrphans(now) || times.isGone) return
+    if (!isAnnounced || this.#awaitsOrphans(now) || times.isGone) return
     // The members would wait for a session whose `route-unregister` was not sent.
     if (routes.hasWork && locks.takesCalls && now < (times.deadline() ?? now)) return
     if (!times.mayGo(times.isHandedOver && (this.#isQuiet || this.#hasOnlyExtensions(now)), now))

@@ -1,12 +1,12 @@
-/** Beyond `orphansInFull`, only its reservation stands for an orphan. It still blocks others, and operators still see it. */
+/** Beyond `backlogFrom`, only its reservation stands for an orphan. It still blocks others, and operators still see it. */
 import { describe, expect, test } from 'vitest'
 import { defaultLimits } from '../src/index.ts'
 import { World } from './harness/world.ts'
 
 const NODES = [1, 2, 3]
 
-function withOrphans(take = (hold) => hold('it'), orphansInFull = 0) {
-  const world = new World({ nodes: 3, isRefereed: false, limits: { orphansInFull } })
+function withOrphans(take = (hold) => hold('it'), backlogFrom = 0) {
+  const world = new World({ nodes: 3, isRefereed: false, limits: { backlogFrom } })
   const session = world.session(1)
   const engines = NODES.map((id) => world.node(id).engine)
   const [own] = engines

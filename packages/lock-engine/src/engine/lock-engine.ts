@@ -246,7 +246,7 @@ export interface LockEngine extends Machine<EngineInput, EngineOutput> {
     /** True while `replaceOldOrphans` has work, or may get some from sessions that have ended. */
     readonly expectsOldOrphans: boolean
     /**
-     * Lets their reservations stand for this node's orphans beyond `orphansInFull`. Stops at a lock whose reservations the
+     * Lets their reservations stand for this node's orphans beyond `backlogFrom`. Stops at a lock whose reservations the
      * caller is changing. Returns true if it has to be called again in the next turn.
      */
     replaceOldOrphans(isChanging: (session: number, lock: number) => boolean, now: Instant): boolean

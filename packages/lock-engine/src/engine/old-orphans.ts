@@ -18,10 +18,10 @@ export function replaceOldOrphans(
 ): boolean {
   const { holders, limits } = tables
   const { recentOrphans } = holders.registry
-  if (recentOrphans.size <= limits.orphansInFull) return false
+  if (recentOrphans.size <= limits.backlogFrom) return false
   let left = limits.portion
   for (const lock of recentOrphans) {
-    if (recentOrphans.size <= limits.orphansInFull) return false
+    if (recentOrphans.size <= limits.backlogFrom) return false
     if (isChanging(lock.session, lock.sessionLock)) return false
     if (left-- <= 0) return true
     recentOrphans.delete(lock)

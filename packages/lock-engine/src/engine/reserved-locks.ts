@@ -97,7 +97,7 @@ export class ReservedLocks {
   }
 
   backing(name: string): readonly { readonly id: string; readonly text: string }[] {
-    return [...(this.#tables.masters.placeholders.backings.byName.get(name)?.reservations ?? [])]
+    return this.#tables.masters.placeholders.backings.byName.get(name)?.reservations ?? []
   }
 
   spaceOf(id: string): string | undefined {
@@ -129,7 +129,7 @@ export class ReservedLocks {
   get expectsOldOrphans(): boolean {
     const { leftBehind, orphans, recentOrphans } = this.#tables.holders.registry
     const ending = leftBehind.values().reduce((sum, count) => sum + count, -orphans.size)
-    return recentOrphans.size + ending > this.#tables.limits.orphansInFull
+    return recentOrphans.size + ending > this.#tables.limits.backlogFrom
   }
 
   replaceOldOrphans(isChanging: (session: number, lock: number) => boolean, now: Instant): boolean {

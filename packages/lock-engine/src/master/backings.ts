@@ -43,12 +43,16 @@ export class Settlement {
   }
 }
 
+/** The backings of a resource that is in use, or has several. */
+interface Group {
+  readonly all: Set<Backing>
+  settlement: Settlement | undefined
+}
+
 export class Backings {
   readonly byName: Map<string, Backing> = new Map()
-  readonly #byKey = new Map<
-    ResourceKey,
-    { readonly all: Set<Backing>; settlement?: Settlement | undefined }
-  >()
+  /** Every member has all backings, so most need no group. */
+  readonly #byKey = new Map<ResourceKey, Backing | Group>()
   /** How many resources with backings there are below each root. */
   readonly #below = new Tally<ResourceKey>()
   readonly #routes: Routes<MasterCopy>
@@ -70,55 +74,76 @@ export class Backings {
   }
 
   reservationsOn(key: ResourceKey): readonly Reserved[] {
+    const found = this.#byKey.get(key)
+    if (found === undefined || !('all' in found)) return found?.reservations ?? []
     const all: Reserved[] = []
-    for (const { reservations } of this.#byKey.get(key)?.all ?? []) all.push(...reservations)
+    for (const { reservations } of found.all) all.push(...reservations)
     return all
+  }
+
+  #groupOf(key: ResourceKey): Group | undefined {
+    const found = this.#byKey.size === 0 ? undefined : this.#byKey.get(key)
+    if (found === undefined || 'all' in found) return found
+    const group = { all: new Set([found]), settlement: undefined }
+    this.#byKey.set(key, group)
+    return group
   }
 
   /** Call this when the resource has lost all its copies, so that its backings do not keep it in memory. */
   leave(resource: Resource): void {
-    const entry = this.#byKey.get(resource.key)
-    if (entry?.settlement?.resource !== resource) return
-    entry.settlement = resource.settlement = undefined
-    for (const backing of entry.all) backing.lock = undefined
-    for (const one of this.reservationsOn(resource.key)) one.copy = one.redeemer = undefined
+    const group = resource.settlement && this.#groupOf(resource.key)
+    if (group?.settlement?.resource !== resource) return
+    group.settlement = resource.settlement = undefined
+    for (const backing of group.all) {
+      backing.lock = undefined
+      for (const one of backing.reservations) one.copy = one.redeemer = undefined
+      if (group.all.size === 1) this.#byKey.set(resource.key, backing)
+    }
   }
 
   /** `undefined` for a resource without backings. On a resource that was made anew, none is settled. */
   on(resource: Resource): Settlement | undefined {
-    const entry = this.#byKey.size === 0 ? undefined : this.#byKey.get(resource.key)
-    if (entry !== undefined && entry.settlement?.resource !== resource)
-      entry.settlement = new Settlement(resource, entry.all)
-    return entry?.settlement
+    const group = this.#groupOf(resource.key)
+    if (group !== undefined && group.settlement?.resource !== resource)
+      group.settlement = new Settlement(resource, group.all)
+    return group?.settlement
   }
 
   add(name: string, reserved: Reserved, view: EngineView): Backing {
-    const backing = this.byName.get(name) ?? { name, reservations: new Set() }
-    const entry = this.#byKey.get(reserved.key) ?? { all: new Set() }
-    if (entry.all.size === 0 && isBelowRoot(reserved)) this.#below.add(rootOf(reserved.key))
-    backing.reservations.add(reserved)
-    this.byName.set(name, backing)
-    this.#byKey.set(reserved.key, entry)
-    if (entry.settlement !== undefined && !entry.all.has(backing)) {
-      const { resource } = entry.settlement
-      backing.lock ??= this.#routedOn(resource, name) ?? findRecent(resource, reserved.claim, view)
-      entry.settlement.unsettled.add(backing)
+    const { key } = reserved
+    const backing = this.byName.get(name) ?? {
+      name,
+      reservations: [],
+      lock: undefined,
+      replacement: undefined,
     }
-    entry.all.add(backing)
+    backing.reservations = backing.reservations.concat(reserved)
+    this.byName.set(name, backing)
+    const group = this.#groupOf(key)
+    if (group === undefined) {
+      this.#byKey.set(key, backing)
+      if (key !== rootOf(key)) this.#below.add(rootOf(key))
+    } else if (group.settlement !== undefined && !group.all.has(backing)) {
+      const { resource } = group.settlement
+      backing.lock ??= this.#routedOn(resource, name) ?? findRecent(resource, reserved.claim, view)
+      group.settlement.unsettled.add(backing)
+    }
+    group?.all.add(backing)
     return backing
   }
 
   remove(backing: Backing, reserved: Reserved): void {
-    backing.reservations.delete(reserved)
-    if (backing.reservations.size > 0) return
+    const { key } = reserved
+    backing.reservations = backing.reservations.filter((one) => one !== reserved)
+    if (backing.reservations.length > 0) return
     this.byName.delete(backing.name)
-    const entry = this.#byKey.get(reserved.key)
-    if (backing.lock !== undefined) entry?.settlement?.unsettle(backing.lock)
-    entry?.settlement?.unsettled.delete(backing)
-    entry?.all.delete(backing)
-    if (entry?.all.size !== 0) return
-    this.#byKey.delete(reserved.key)
-    if (isBelowRoot(reserved)) this.#below.remove(rootOf(reserved.key))
+    const group = this.#groupOf(key)
+    if (backing.lock !== undefined) group?.settlement?.unsettle(backing.lock)
+    group?.settlement?.unsettled.delete(backing)
+    group?.all.delete(backing)
+    if (group?.all.size !== 0) return
+    this.#byKey.delete(key)
+    if (key !== rootOf(key)) this.#below.remove(rootOf(key))
   }
 
   /**
@@ -134,7 +159,7 @@ export class Backings {
     let holders: Map<string, MasterCopy[]> | undefined
     const search = (backing: Backing): MasterCopy | undefined => {
       holders ??= holdersByKind(settlement, view)
-      return [backing.name, ...[...backing.reservations].map((one) => kindOfClaim(one.claim))]
+      return [backing.name, ...backing.reservations.map((one) => kindOfClaim(one.claim))]
         .map((kind) => holders?.get(kind))
         .find((list) => list?.length)
         ?.pop()
@@ -152,10 +177,6 @@ export class Backings {
     const routed = this.#routes.find({ id, number: Number.POSITIVE_INFINITY }, Number(number))
     return isOn(resource, routed) ? routed : undefined
   }
-}
-
-function isBelowRoot({ key }: Reserved): boolean {
-  return key !== rootOf(key)
 }
 
 function isOn(resource: Resource, copy: MasterCopy | undefined): boolean {

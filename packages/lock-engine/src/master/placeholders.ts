@@ -56,7 +56,7 @@ export class Placeholders {
 
   /** True if persistent locks are so many that their unused names retire. */
   get isBacklog(): boolean {
-    return this.backings.byName.size > this.#master.limits.orphansInFull
+    return this.backings.byName.size > this.#master.limits.backlogFrom
   }
 
   get ticketsAndMarkers(): number {
@@ -142,12 +142,12 @@ export class Placeholders {
     const settlement = this.backings.on(resource)
     if (settlement === undefined || settlement.unsettled.size === 0) return false
     const isEnding = ({ reservations }: Backing): boolean =>
-      [...reservations].every(({ id, copy }) => this.unwanted.has(id) && copy === undefined)
+      reservations.every(({ id, copy }) => this.unwanted.has(id) && copy === undefined)
     this.backings.findLocks(settlement, this.#master.view, isEnding)
     let hasRemoved = false
     for (const backing of [...settlement.unsettled]) {
       const { lock, reservations } = backing
-      const placed = reservations.values().find(({ copy }) => copy?.resource === resource)
+      const placed = reservations.find(({ copy }) => copy?.resource === resource)
       const wanted = this.firstWantedOf(backing)
       if (lock !== undefined) settlement.settle(backing, lock)
       else if (placed === undefined && wanted !== undefined)
@@ -162,8 +162,7 @@ export class Placeholders {
 
   /** The reservation that stands for the lock of a backing, should that be missing. */
   firstWantedOf({ reservations }: Backing): Reserved | undefined {
-    for (const one of reservations) if (!this.unwanted.has(one.id)) return one
-    return undefined
+    return reservations.find(({ id }) => !this.unwanted.has(id))
   }
 
   /** Any unlock ends the backing, also that of an operator or of a session that is gone by now. */
@@ -184,8 +183,7 @@ export class Placeholders {
     const settlement = this.backings.on(copy.resource)
     settlement?.unsettle(copy)
     return [...(settlement?.unsettled ?? [])].filter(
-      ({ lock, reservations }) =>
-        lock === copy || [...reservations].some((one) => one.copy === copy),
+      ({ lock, reservations }) => lock === copy || reservations.some((one) => one.copy === copy),
     )
   }
 
@@ -216,7 +214,7 @@ export class Placeholders {
     const { resource } = request
     const selector = wantedBy(request)
     return [...(this.backings.on(resource)?.unsettled ?? [])]
-      .flatMap(({ reservations }) => [...reservations])
+      .flatMap(({ reservations }) => reservations)
       .filter(({ id, copy }) => copy?.resource === resource && !this.unwanted.has(id))
       .filter(({ claim }) => selector === anybody || selector === claim.owner)
   }

@@ -12,11 +12,11 @@ import { noteSurvival } from './survival.ts'
 export interface Backing {
   /** See `lockName`. */
   readonly name: string
-  readonly reservations: Set<Reserved>
+  reservations: readonly Reserved[]
   /** The lock, or the one that has adopted it. */
-  lock?: MasterCopy | undefined
+  lock: MasterCopy | undefined
   /** The reservation by which this node has replaced the lock, which was its orphan. */
-  replacement?: Reserved
+  replacement: Reserved | undefined
 }
 
 /** A reservation, as the engine keeps it. Every member has all of them, so it is one small object. */

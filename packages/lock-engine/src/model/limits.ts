@@ -46,12 +46,10 @@ export interface EngineLimits {
    */
   readonly tokensPerView: number
   /**
-   * How many of this node's orphans stay full locks in any case. Reservations alone stand for older ones, and beyond so many
-   * persistent locks in the cluster, their unused names have no master. Default 1,000.
+   * Beyond so many, orphans and reservations are a backlog, which is kept as after the death of its node. A node keeps so many
+   * orphans as full locks, and hands so many values of reservations over in a view. Default 1,000.
    */
-  readonly orphansInFull: number
-  /** How many values of tickets a master hands over in one view, and how many of such older orphans. Default 2,000. */
-  readonly reservedValuesMax: number
+  readonly backlogFrom: number
 }
 
 /** The default of each limit. */
@@ -69,8 +67,7 @@ export const defaultLimits: EngineLimits = {
   queriesMax: 64,
   purgesMax: 64,
   tokensPerView: 2 ** 27,
-  orphansInFull: 1_000,
-  reservedValuesMax: 2_000,
+  backlogFrom: 1_000,
 }
 
 /** A lockspace name and each name of a resource, in bytes. */

@@ -169,7 +169,7 @@ export class MasterTakeover {
   #handsOverValueOf(resource: Resource): boolean {
     if (resource.isEmpty || !hasOnlyPlaceholders(resource)) return !resource.isEmpty
     const kind = this.#table.placeholders.backings.has(resource.key) ? 'orphans' : 'tickets'
-    return ++this.#reservedValues[kind] <= this.#master.limits.reservedValuesMax
+    return ++this.#reservedValues[kind] <= this.#master.limits.backlogFrom
   }
 
   /** Adds a transfer to a closed tree. The first one creates the tree, and returns its root for the directory. */

@@ -56,7 +56,7 @@ export function drawOptions(seed: number, forced: ForcedOptions = {}): SwarmOpti
     mixed: random.chance(1, 4),
     ...drawClients(random.fork('clients'), timing),
     portion: random.pick([1, 5, 1_000]),
-    orphansInFull: random.fork('orphans').pick([0, 1_000]),
+    backlogFrom: random.fork('orphans').pick([0, 1_000]),
     fencing: random.chance(1, 4),
     ...drawTokens(random),
     leasesDiffer: random.chance(1, 4),

@@ -183,6 +183,6 @@ function effectOf(output: NodeOutput, path: PacketPath): Effect<Carried> {
 }
 
 function engineLimitsOf(options: SwarmOptions): Partial<EngineLimits> {
-  const { portion, tokensPerView, locksMax, orphansInFull, idleMs } = options
-  return defined<Partial<EngineLimits>>({ portion, tokensPerView, locksMax, orphansInFull, idleMs })
+  const { portion, tokensPerView, locksMax, backlogFrom, idleMs } = options
+  return defined<Partial<EngineLimits>>({ portion, tokensPerView, locksMax, backlogFrom, idleMs })
 }

@@ -111,8 +111,8 @@ export interface SwarmOptions {
   readonly smallHeap?: { readonly node: NodeName; readonly backlogBytes: number }
   /** How long a master keeps a name without locks. Default: that of the engine. */
   readonly idleMs?: Millis
-  /** How many orphans stay full locks at a node. Default: that of the engine. */
-  readonly orphansInFull?: number
+  /** Beyond so many, orphans and reservations are a backlog. Default: that of the engine. */
+  readonly backlogFrom?: number
   /** True when the operator has configured an external fence: see `power-switch.ts`. */
   readonly fencing: boolean
   /** After this many fencing tokens an engine asks for a new view. */

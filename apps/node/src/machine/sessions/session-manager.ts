@@ -344,6 +344,11 @@ export class SessionManager {
     return this.lifetimes.endingCount + this.#backlog.size === 0 && !this.#context.routes.isEnding
   }
 
+  /** True when no program relies on this node any more. */
+  get isDeserted(): boolean {
+    return this.#sessions.size === 0 && this.lifetimes.endingCount === 0
+  }
+
   get count(): number {
     return [...this.#sessions.values()].filter((open) => this.isListed(open)).length
   }

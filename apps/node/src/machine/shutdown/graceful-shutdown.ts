@@ -93,7 +93,7 @@ export class GracefulShutdown {
     const { self, membership, locks, isActing } = this.#node
     const { lockCount, reserved } = locks.engine
     if (lockCount < this.#progress.locks) this.#progress = { locks: lockCount, at: now }
-    const mayWait = now < this.#progress.at + STALL_MS && isActing()
+    const mayWait = now < this.#progress.at + STALL_MS && isActing() && !this.times.isOutOfTime(now)
     if (mayWait && !isAlone(membership.view, self) && reserved.expectsOldOrphans) return false
     this.#unannounced = undefined
     membership.handle(input, now)
@@ -142,10 +142,17 @@ export class GracefulShutdown {
     if (!isAnnounced || this.#awaitsOrphans(now) || times.isGone) return
     // The members would wait for a session whose `route-unregister` was not sent.
     if (routes.hasWork && locks.takesCalls && now < (times.deadline() ?? now)) return
-    if (!times.mayGo(times.isHandedOver && (this.#isQuiet || this.#hasOnlyExtensions(now)), now))
-      return
+    if (!times.mayGo(this.#isDone(now), now)) return
     sessionManager.lifetimes.closeAll('node-stopped', now)
     membership.handle({ kind: 'handed-over', noExtensions: routes.registry.isEmpty }, now)
+  }
+
+  #isDone(now: Instant): boolean {
+    const { self, membership, sessionManager, routes } = this.#node
+    if (this.times.isHandedOver && (this.#isQuiet || this.#hasOnlyExtensions(now))) return true
+    // The others recover an unfinished handover as after a crash, but without waiting for this node's lease.
+    if (!this.times.isOutOfTime(now) || isAlone(membership.view, self)) return false
+    return sessionManager.isDeserted && routes.links.homes.size === 0 && !routes.isEnding
   }
 
   /** True while another member takes sessions, and a session with locks or requests could go there. */

@@ -37,6 +37,8 @@ const LEASE_DRAIN_FACTOR = 4 / 3
 const FAILOVER_MS_MAX: Millis = 60_000
 /** The wait for programs ends at least this long before the time limit, for the last leases and the leave message. */
 const RESERVE_MS: Millis = 2_000
+/** The rest of the time limit is for the leave message. */
+const HANDOVER_FRACTION = 0.85
 /** Even without a time limit, a program that never fails over must not keep the node for ever. */
 const WITHIN_MS_MAX: Millis = 600_000
 
@@ -71,6 +73,7 @@ export class ShutdownDeadlines {
   #mayWaitUntil: Instant = Number.NEGATIVE_INFINITY
   #waitsUntil: Instant = Number.NEGATIVE_INFINITY
   #postponedTo: Instant = Number.NEGATIVE_INFINITY
+  #handoverEndsAt: Instant = Number.POSITIVE_INFINITY
   #isDrainTimeOver = false
   #hasManyLocks = false
   /** True once the node has sent its leave message. */
@@ -108,6 +111,7 @@ export class ShutdownDeadlines {
     this.#drainMs =
       this.#givenDrainMs ?? Math.min(DRAIN_MS_MAX, Math.round(DRAIN_FRACTION * this.#nodeLeaseMs()))
     this.#startedAt = now
+    if (withinMs > 0) this.#handoverEndsAt = now + HANDOVER_FRACTION * withinMs
     const waitMs = Math.min(withinMs, WITHIN_MS_MAX) - Math.max(RESERVE_MS, this.#drainMs)
     if (this.#givenDrainMs === undefined && waitMs > 0) this.#mayWaitUntil = now + waitMs
     return true
@@ -177,6 +181,11 @@ export class ShutdownDeadlines {
     if (now < this.#postponedTo) return false
     this.#postponedTo = now + 1_000
     return true
+  }
+
+  /** True when the caller is about to stop the node, which the others would take for a crash. */
+  isOutOfTime(now: Instant): boolean {
+    return now >= this.#handoverEndsAt
   }
 
   /** True once: when the node may leave. `isDone`: the node masters nothing, and its sessions have no locks. */

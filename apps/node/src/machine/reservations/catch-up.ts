@@ -28,6 +28,7 @@ interface Context {
   readonly isJoining: boolean
   send(to: NodeId, message: ReservationMessage, now: Instant): void
   takesRows(to: NodeId): boolean
+  isActive(): boolean
   onChanged(changes: readonly AttachmentChange[], now: Instant): void
   onCaughtUp(now: Instant): void
 }
@@ -40,6 +41,8 @@ export class CatchUp {
   #stored: IteratorObject<AttachedItem> | undefined
   /** On the primary: the members that lack rows. Each has its messages once its digests have come. */
   readonly #lacking = new Map<NodeId, Iterator<Rows> | undefined>()
+  /** How many messages the primary has sent to each member. */
+  readonly #sent = new Map<NodeId, number>()
   /** How many buckets this member lacked at first. */
   #buckets: number | undefined
   #now: Instant = 0
@@ -111,15 +114,22 @@ export class CatchUp {
 
   /** Call this once the primary is caught up itself. */
   sendRows(now: Instant): void {
-    const { send, takesRows } = this.#round
+    const { send } = this.#round
     this.#now = now
     for (const [to, messages] of this.#lacking) {
-      for (let sent = 0; messages && sent < STEP.messages && takesRows(to); sent += 1) {
+      for (let sent = 0; messages && sent < STEP.messages && this.#takesRows(to); sent += 1) {
         const message: Rows = messages.next().value
         send(to, message, now)
+        this.#sent.set(to, (this.#sent.get(to) ?? 0) + 1)
         if (message.left === 0 && this.#lacking.delete(to)) break
       }
     }
+  }
+
+  /** A long transfer waits for the view to be active. It could keep a slow member from storing the view, which gets it evicted. */
+  #takesRows(to: NodeId): boolean {
+    const { isActive, takesRows } = this.#round
+    return ((this.#sent.get(to) ?? 0) < STEP.messages || isActive()) && takesRows(to)
   }
 
   /** True on the primary, once it may change the list. */
@@ -130,7 +140,7 @@ export class CatchUp {
   get hasWork(): boolean {
     if (!this.isCaughtUp) return this.#stored !== undefined
     if (this.#lacking.size === 0) return false
-    return this.#lacking.entries().some(([to, messages]) => messages && this.#round.takesRows(to))
+    return this.#lacking.entries().some(([to, messages]) => messages && this.#takesRows(to))
   }
 
   // --- the other members ------------------------------------------------------------------------

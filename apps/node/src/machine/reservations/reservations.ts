@@ -100,6 +100,7 @@ export class Reservations {
       ...{ view, self, primaryId, replica, room: this.#node.room, isJoining: !this.isSynced },
       send: this.#node.send,
       takesRows: this.#node.takesRows,
+      isActive: () => this.#node.membership.activeEpoch >= view.epoch,
       onChanged: (changes, at) => this.isSynced && store?.update(replica, at, changes),
       onCaughtUp: (at) => this.#onCaughtUp(view, at),
     })

@@ -109,3 +109,27 @@ describe('an orphan stays a full lock', () => {
     expect(own.lockCount).toBe(1)
   })
 })
+
+test('a master that leaves hands over only some values of a backlog, and every name stays blocked', () => {
+  const names = [...'abcde']
+  const { world, replace } = withOrphans((hold, world) => {
+    for (const name of names) {
+      const value = Uint8Array.of(7)
+      world.convert(hold(name, { useValue: true }), 'EX', {
+        useValue: true,
+        value,
+        persistent: true,
+      })
+      world.settle()
+    }
+  }, 2)
+  replace()
+  world.changeView({ leaving: [1] })
+  world.changeView({ members: [2, 3] })
+  const adopters = names.map((name) =>
+    world.adopt(world.session(2), name, 'EX', { useValue: true }),
+  )
+  world.settle()
+  const ends = adopters.map(({ completions: [{ outcome, value }] }) => [outcome, value.valid])
+  expect(ends.map(String).sort()).toEqual(['granted,false', ...Array(4).fill('granted,true')])
+})

@@ -26,7 +26,7 @@ test('a persistent range costs the same beside 10 and 200 others', () => {
 })
 
 test('markers are counted without a visit', () => {
-  const { world, engine } = withPersistentRanges(1)
+  const { world, engine } = withPersistentRanges(0)
   const claim = JSON.stringify({ space: 'test', name: 'it', mode: 'NL' })
   for (const id of ['a', 'b', 'c']) engine.reserved.add(id, claim, 0)
   engine.reserved.remove('b', false, 0)

@@ -100,6 +100,9 @@ describe.each([
     ['tickets', 'give', 100_000, 160],
     ['markers', 'mark', 50_000, 350],
     ['persistent locks', 'keep', 50_000, 350],
+    ['locks that a program leaves behind', 'persist', 50_000, 350],
+    ['tickets with values', 'gift', 100_000, 250],
+    ['orphans with values', 'write', 50_000, 350],
   ])(
     'with a quarter of a core each, replacing a replica moves the %s once (needs root)',
     async ([, command, count, bytesEach], { annotate, skip }) => {

@@ -307,7 +307,7 @@ export function createMetrics(node: MetricsSource): (token: string) => Promise<P
 }
 
 /** How many resources are counted in one turn of the event loop. */
-const BATCH_SIZE = 10_000
+const BATCH_SIZE = 2_000
 
 async function countLocks({ engine }: NodeMachine): Promise<Census> {
   const counting = engine.census()

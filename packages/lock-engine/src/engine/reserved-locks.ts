@@ -28,6 +28,9 @@ interface ReservedTables extends ReclaimTables {
   handleOwnMessages(): void
 }
 
+/** Making a placeholder takes as long as so many visits of a query. */
+const MAKING: readonly undefined[] = Array.from({ length: 8 })
+
 export class ReservedLocks {
   readonly #tables: ReservedTables
 
@@ -172,6 +175,11 @@ export class ReservedLocks {
     return tree ? tree.state !== 'closed' : directory.counterOfNew(rootOf(key)) !== undefined
   }
 
+  /** True if this node answers for the reservation, and it is on no resource. */
+  lacksPlaceholder(reserved: Reserved): boolean {
+    return placeholderOf(reserved) === undefined && this.isListedHere(reserved)
+  }
+
   /** The orphans that only a reservation stands for, and for which this node answers. Reads all backings. */
   countOrphans(): number {
     let count = 0
@@ -183,19 +191,19 @@ export class ReservedLocks {
   /** For reports: a placeholder outside the tables for each reservation that needs one. `undefined` is a step without one. */
   *unplaced(key?: ResourceKey): Generator<MasterCopy | undefined, void> {
     const all = key === undefined ? this.#tables.masters.placeholders.byId.values() : this.#on(key)
-    for (const one of all) yield this.#unplacedCopyOf(one)
+    for (const one of all) yield* this.#unplacedCopyOf(one)
   }
 
   *unplacedBelow(key: ResourceKey): Generator<MasterCopy | undefined, void> {
     const { byId, backings } = this.#tables.masters.placeholders
     for (const one of backings.hasBelow(rootOf(key)) ? byId.values() : [])
-      yield one.key !== key && one.key.startsWith(key) ? this.#unplacedCopyOf(one) : undefined
+      yield* one.key !== key && one.key.startsWith(key) ? this.#unplacedCopyOf(one) : [undefined]
   }
 
-  #unplacedCopyOf(reserved: Reserved): MasterCopy | undefined {
-    if (placeholderOf(reserved) !== undefined || !this.isListedHere(reserved)) return undefined
+  #unplacedCopyOf(reserved: Reserved): readonly (MasterCopy | undefined)[] {
+    if (!this.lacksPlaceholder(reserved)) return [undefined]
     const fields = { key: reserved.key, takenOver: 0, counter: 0, entryAt: undefined }
-    return reserved.placeOn(new Tree(fields, { last: 0 }).root, this.#tables.view.self)
+    return [reserved.placeOn(new Tree(fields, { last: 0 }).root, this.#tables.view.self), ...MAKING]
   }
 
   /** True for a result of `unplaced` whose reservation has not ended since. */

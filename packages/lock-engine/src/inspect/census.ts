@@ -57,7 +57,13 @@ export function* takeCensus(tables: CountedTables): Job<Census> {
     })
     yield
   }
-  for (const copy of tables.reserved.unplaced()) yield copy && count(census, copy)
+  for (const one of masters.placeholders.byId.values()) {
+    if (tables.reserved.lacksPlaceholder(one)) {
+      held[one.claim.mode] += 1
+      countsOf(census, spaceOf(one.key)).held += 1
+    }
+    yield
+  }
   for (const name of compact.reader.names) {
     census.mastered += 1
     if (compact.reader.isGranted(name)) {

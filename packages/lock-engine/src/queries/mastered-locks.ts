@@ -12,6 +12,7 @@ import { abridge, isSample } from './abridge.ts'
 /** What `engine/reserved-locks.ts` tells of reservations. */
 export interface ListedReservations {
   isListedHere(reserved: Reserved): boolean
+  lacksPlaceholder(reserved: Reserved): boolean
   unplaced(key?: ResourceKey): Iterable<MasterCopy | undefined>
   unplacedBelow(key: ResourceKey): Iterable<MasterCopy | undefined>
   isUnplaced(copy: MasterCopy): boolean

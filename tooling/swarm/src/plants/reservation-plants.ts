@@ -21,6 +21,14 @@ const bugs: readonly Bug[] = [
     note: 'an orphan dies with its node, and a rival gets the lock',
   },
   {
+    name: 'old-orphan-is-unlocked',
+    file: 'packages/lock-engine/src/engine/old-orphans.ts',
+    find: 'resource.end(copy)',
+    replace: 'masters.placeholders.onUnlock(copy)\n  resource.end(copy)',
+    schedule: 'tickets-in-failures',
+    note: 'Y6: the reservation of an old orphan ends with its full lock, and a rival gets the lock',
+  },
+  {
     name: 'rebuild-ignores-reservations',
     file: 'packages/lock-engine/src/takeover/rebuild.ts',
     find: 'table.placeholders.place(resource)',

@@ -21,11 +21,6 @@ export class BusyMap<Key, Value extends object> {
   #older: readonly Map<Key, Value>[] | undefined
   #olderSize = 0
   #deletions = 0
-  readonly #copiedMax: number
-
-  constructor(copiedMax: number = COPIED_MAX) {
-    this.#copiedMax = copiedMax
-  }
 
   /** The number of entries. */
   get size(): number {
@@ -61,7 +56,7 @@ export class BusyMap<Key, Value extends object> {
   delete(key: Key): void {
     if (!this.#map.delete(key) && this.#older !== undefined) this.#deleteOlder(key)
     this.#deletions += 1
-    if (this.#deletions < DELETIONS_MAX || this.#map.size > this.#copiedMax) return
+    if (this.#deletions < DELETIONS_MAX || this.#map.size > COPIED_MAX) return
     this.#deletions = 0
     this.#map = new Map(this.#map)
   }

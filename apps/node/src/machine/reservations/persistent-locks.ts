@@ -96,8 +96,8 @@ export class PersistentLocks {
   #ids = 0
   /** True while a single node restores locks that were saved before 0.5.0, and so have no reservations. */
   #hasOlderLocks: boolean
-  /** False after such a restart, because those locks may find no room for reservations. */
-  readonly #replacesOrphans: boolean
+  /** True after such a restart. Those locks may find no room for reservations, so no orphan gives way to one. */
+  readonly #isFromOlder: boolean
   /** The uncommitted reservations of the orphans among them. */
   readonly #unbacked: AttachedItem[] = []
 
@@ -105,7 +105,7 @@ export class PersistentLocks {
   constructor(node: Context, savedIn: Pick<View, 'protocol'> | undefined) {
     this.#node = node
     this.#hasOlderLocks = savedIn !== undefined && isLegacyProtocol(savedIn)
-    this.#replacesOrphans = !this.#hasOlderLocks
+    this.#isFromOlder = this.#hasOlderLocks
   }
 
   /** Gives a call to the engine, unless its result could not be backed (Y2). */
@@ -213,14 +213,16 @@ export class PersistentLocks {
       this.#later.clear()
       this.#retryAt = undefined
     }
-    this.#findOlderLocks()
-    this.#backOlderOrphans(now)
+    if (this.#isFromOlder) {
+      this.#findOlderLocks()
+      this.#backOlderOrphans(now)
+    }
     for (const job of this.#due) {
       if (this.#node.reservations.pending >= PENDING_MAX) break
       this.#due.delete(job)
       if ((job.awaits ?? job.undoing) === undefined && !this.#later.has(job)) this.#step(job, now)
     }
-    if (this.#replacesOrphans)
+    if (!this.#isFromOlder)
       this.#hasOldOrphans = this.#node.engine.reserved.replaceOldOrphans(this.#isChanging, now)
   }
 

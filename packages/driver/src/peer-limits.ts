@@ -3,7 +3,7 @@ import type { Millis } from '@holdfast/primitives'
 /** How long the directory waits for peers, and how much it keeps for them. */
 export interface PeerLimits {
   /**
-   * How long a peer may stay silent after a message to it, before its channels are closed and it is redialed.
+   * How long a peer may stay silent after a message to it, before it is dialed again.
    * Otherwise recovery would depend on TCP retransmissions, which are seconds apart by then. Default 1,000
    * ms. Heartbeats must come at least twice as often.
    */

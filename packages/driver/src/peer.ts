@@ -17,6 +17,9 @@ export interface PeerOptions extends PeerDirectoryOptions {
  */
 const BYTES_IN_A_TURN = 32 * 1_024
 
+/** A silent channel is closed after so many times `silenceMs`, unless a new one replaces it before. */
+const SILENCES_MAX = 3
+
 /** The channels to one peer, and the dial in progress. */
 export class Peer {
   readonly #options: PeerOptions
@@ -31,6 +34,8 @@ export class Peer {
   readonly #held = new WeakSet<Channel>()
   /** An older channel to another incarnation with the peer's name, and when its last packet arrived. */
   #rival: { readonly channel: Channel; readonly heardAt: Instant } | undefined
+  /** True while the open channels bring no answer. The peer may only have stalled, so they stay during the next dial. */
+  #isSilent = false
   #bytesRead = 0
   #closed = false
 
@@ -83,6 +88,7 @@ export class Peer {
       channel.close('this node stops')
       return
     }
+    if (this.#isSilent) this.#closeSilent()
     this.#channels.add(channel)
     this.#observe({ kind: 'channel-opened', node, dialed: channel.dialed })
     channel.receive({
@@ -99,6 +105,7 @@ export class Peer {
     const decoded = codec.decode(frame)
     if (decoded.ok) {
       this.#channels.noteReceived()
+      this.#isSilent = false
       const isRival = channel.remote.incarnation !== this.#channels.newest()?.remote.incarnation
       if (isRival) this.#rival = { channel, heardAt: this.#options.clock.now() }
       onPacket(channel.remote, decoded.value)
@@ -130,15 +137,21 @@ export class Peer {
     this.#dialWhenDue(clock.now())
   }
 
-  /** Closes the channels of a silent peer, and dials when a dial is due. */
+  /** Notices a silent peer, and dials when a dial is due. */
   sweep(now: Instant): void {
     const { limits, node } = this.#options
-    if (this.#channels.isSilentSince(now - limits.silenceMs)) {
+    if (!this.#isSilent && this.#channels.isSilentSince(now - limits.silenceMs)) {
       this.#observe({ kind: 'silent', node })
-      this.#channels.close('the other side is silent')
+      this.#isSilent = true
       this.#dialFrom = now
     }
+    if (this.#channels.isSilentSince(now - SILENCES_MAX * limits.silenceMs)) this.#closeSilent()
     this.#dialWhenDue(now)
+  }
+
+  #closeSilent(): void {
+    this.#channels.close('the other side is silent')
+    this.#isSilent = false
   }
 
   #dialWhenDue(now: Instant): void {
@@ -187,7 +200,7 @@ export class Peer {
   }
 
   isConnected(): boolean {
-    return this.#channels.newest() !== undefined
+    return !this.#isSilent && this.#channels.newest() !== undefined
   }
 
   /** True when a channel is open, and cannot time out before that instant. */

@@ -197,7 +197,7 @@ describe('a peer directory', () => {
     expect([kinds(a, 'dial-failed'), c.channels.length]).toEqual([1, 1])
   })
 
-  it('closes a silent channel after a second and dials anew at once', async () => {
+  it('dials anew when a channel has been silent for a second', async () => {
     const [a, b] = [await createNode('a'), await createNode('b')]
     a.directory.send(to(b), say('x'))
     await clock.advance(100)
@@ -211,6 +211,18 @@ describe('a peer directory', () => {
     expect(a.directory.connected()).toEqual(['b'])
     expect(a.packets.at(-1)).toBe('b: beat')
     expect(a.ups.length).toBeGreaterThanOrEqual(2)
+  })
+
+  it('hears a stalled peer on its old channel, while no dial succeeds', async () => {
+    const [a, b] = [await createNode('a'), await createNode('b')]
+    await beat([a, b], 500)
+    network.setRule((frame) => (frame.kind === 'handshake' ? [] : [0]))
+    a.directory.send(to(b), say('x'))
+    await clock.advance(1_400)
+    expect([kinds(a, 'silent'), a.directory.connected()]).toEqual([1, []])
+    b.directory.send(to(a), say('back'))
+    await clock.advance(10)
+    expect([a.packets.at(-1), a.directory.connected()]).toEqual(['b: back', ['b']])
   })
 
   it('does not call a peer silent to which nothing was sent', async () => {

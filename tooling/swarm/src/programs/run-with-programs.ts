@@ -80,7 +80,7 @@ export async function runWithPrograms(world: World): Promise<void> {
   await loop.until('all sessions have ended', options.boundMs, () => leftOfPrograms(world))
   void new Process('operator', [], clock).run(async () => {
     await using cluster = await connectTo(membersOf(world).map(sockets.addressOf))
-    await assertOrphans(cluster, checker)
+    await assertOrphans(cluster, checker, options.backlogFrom === 0)
     // The cluster refuses a purge that races with a view change.
     await cluster.purge().catch(() => cluster.purge())
     for await (const { resource, node, session, lock } of cluster.locks({ scope: 'cluster' }))
@@ -91,10 +91,11 @@ export async function runWithPrograms(world: World): Promise<void> {
   world.inspect()
 }
 
-/** No graceful shutdown frees an orphan, or drops its program's name from lock listings. */
+/** No graceful shutdown frees an orphan, or drops its program's name from lock listings. Only a backlog has no names. */
 async function assertOrphans(
   cluster: Cluster,
   { expectedOrphans, isExempt }: ProgramChecker,
+  isBacklog: boolean,
 ): Promise<void> {
   const missing = new Set(expectedOrphans.keys())
   for await (const { resource, program } of cluster.locks({ scope: 'cluster' })) {
@@ -102,6 +103,7 @@ async function assertOrphans(
     const hasEndedInFailover = expectedOrphans.get(name)?.observed.isFailingOver === true
     if (
       name.endsWith(` of ${program?.name}`) ||
+      (isBacklog && program === undefined) ||
       isExempt('nameless-orphan', { hasEndedInFailover })
     )
       missing.delete(name)

@@ -82,7 +82,7 @@ export class Backings {
   }
 
   #groupOf(key: ResourceKey): Group | undefined {
-    const found = this.#byKey.size === 0 ? undefined : this.#byKey.get(key)
+    const found = this.#byKey.get(key)
     if (found === undefined || 'all' in found) return found
     const group = { all: new Set([found]), settlement: undefined }
     this.#byKey.set(key, group)
@@ -103,7 +103,7 @@ export class Backings {
 
   /** `undefined` for a resource without backings. On a resource that was made anew, none is settled. */
   on(resource: Resource): Settlement | undefined {
-    const group = this.#groupOf(resource.key)
+    const group = this.#byKey.size === 0 ? undefined : this.#groupOf(resource.key)
     if (group !== undefined && group.settlement?.resource !== resource)
       group.settlement = new Settlement(resource, group.all)
     return group?.settlement

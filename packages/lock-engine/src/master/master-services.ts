@@ -7,6 +7,7 @@ import type { Freed, MasterCopy, Resource } from './resource.ts'
 export interface MasterServices extends Services, ClusterView {
   /** See `placeholders.ts`. */
   readonly placeholders: {
+    readonly byId: { readonly size: number }
     settle(resource: Resource): boolean
     passOn(former: MasterCopy, adopter: MasterCopy): void
     orphansFor(request: MasterCopy): readonly unknown[]

@@ -75,6 +75,8 @@ function onPage(
     table.foundLength = items.reduce((sum, { text }) => sum + text.length, table.foundLength)
   }
   if (!attachment.support?.hasRows || table.rows.slots >= table.head.slots) onRead(state, table)
+  // A long read brings a garbage collection. The others must not add a heartbeat interval to that pause.
+  else state.timers.set('heartbeat', state.now)
 }
 
 function onRead(state: StoreState, table: OpenTable): void {

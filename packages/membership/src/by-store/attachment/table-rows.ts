@@ -10,18 +10,15 @@ const BATCH_ROWS_MAX = 100
 const BATCH_BYTES_MAX = 128 * 1_024
 const STEP_ROWS = 1_000
 
-interface Row {
-  readonly slot: number
-  readonly hash: number
-  readonly expiry: number
-  /** The last comparison during which its item was set. */
-  comparison: number
-}
-
 export class TableRows {
   slots = 0
   checksum = 0
-  readonly #byId = new Map<string, Row>()
+  /** The slot of each item. An object for each row would cause the garbage collections that stall a slow node. */
+  readonly #byId = new Map<string, number>()
+  readonly #hashes: number[] = []
+  readonly #expiries: number[] = []
+  /** The last comparison during which the item of each slot was set. */
+  readonly #comparedIn: number[] = []
   #free: number[] = []
   readonly #ended = new Set<string>()
   readonly #changed = new Map<string, DatedItem>()
@@ -47,13 +44,14 @@ export class TableRows {
   }
 
   set(id: string, item: DatedItem | undefined): void {
-    const row = this.#byId.get(id)
-    if (row !== undefined) row.comparison = this.#comparisons
+    const slot = this.#byId.get(id)
+    if (slot !== undefined) this.#comparedIn[slot] = this.#comparisons
     this.#ended.delete(id)
     this.#changed.delete(id)
-    if (item === undefined && row !== undefined) this.#ended.add(id)
+    if (item === undefined && slot !== undefined) this.#ended.add(id)
     if (item === undefined) return
-    const isStored = row !== undefined && Math.abs(row.expiry - expiryOf(item)) <= SKEW_MAX_MS
+    const expiry = slot === undefined ? undefined : this.#expiries[slot]
+    const isStored = expiry !== undefined && Math.abs(expiry - expiryOf(item)) <= SKEW_MAX_MS
     if (!isStored) this.#changed.set(id, item)
   }
 
@@ -66,8 +64,8 @@ export class TableRows {
       this.set(item.id, item)
       if (++visits % STEP_ROWS === 0) yield
     }
-    for (const [id, { comparison }] of this.#byId) {
-      if (comparison !== this.#comparisons) this.set(id, undefined)
+    for (const [id, slot] of this.#byId) {
+      if (this.#comparedIn[slot] !== this.#comparisons) this.set(id, undefined)
       if (++visits % STEP_ROWS === 0) yield
     }
   }
@@ -95,15 +93,19 @@ export class TableRows {
 
   #fill(slot: number, item: DatedItem, text: string): void {
     const hash = hashOf(text)
-    this.#byId.set(item.id, { slot, hash, expiry: expiryOf(item), comparison: 0 })
+    this.#byId.set(item.id, slot)
+    this.#hashes[slot] = hash
+    this.#expiries[slot] = expiryOf(item)
+    this.#comparedIn[slot] = 0
     this.checksum = (this.checksum ^ hash) >>> 0
   }
 
   #vacate(id: string): number | undefined {
-    const row = this.#byId.get(id)
+    const slot = this.#byId.get(id)
+    if (slot === undefined) return undefined
     this.#byId.delete(id)
-    this.checksum = (this.checksum ^ (row?.hash ?? 0)) >>> 0
-    return row?.slot
+    this.checksum = (this.checksum ^ (this.#hashes[slot] ?? 0)) >>> 0
+    return slot
   }
 }
 

@@ -103,7 +103,10 @@ describe('during a long step of recovery', () => {
     cluster.call('n1', session, call)
     cluster.call('n1', session, { kind: 'close' })
     finishStep(cluster)
-    expect(cluster.machine('n1').engine.lockCount).toBe(LOCKS - 1)
+    const orphans = ['n1', 'n2', 'n3', 'n4'].map((one) =>
+      cluster.machine(one).engine.countOrphans(),
+    )
+    expect(orphans.reduce((sum, count) => sum + count)).toBe(LOCKS - 1)
   })
 
   test('a late give-up frees no lock below it that the owner of an ended session may still trust', () => {
